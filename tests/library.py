@@ -9,6 +9,7 @@ from pathlib import Path
 import failsim
 from failsim.judge.verdict import Verdict
 from failsim.scenario.model import Scenario
+from tests.support.runs import run_once
 
 ROOT = Path(__file__).parent.parent
 FILES = sorted((ROOT / "scenarios").glob("*.yaml"))
@@ -31,7 +32,7 @@ def variants(name: str) -> list[Scenario]:
 @cache
 def verdict_of(name: str) -> Verdict:
     """The default run of a scenario, shared by all tests. A test that plants a bug must make its own run."""
-    return failsim.run(scenario(name))
+    return run_once(scenario(name))
 
 
 def golden_name(name: str, found: Scenario) -> str:

@@ -9,7 +9,7 @@ survives, how long each role is down, and why. A test can drive the cluster, and
 
 Other functions judge a whole file:
 
-    failsim.run("scenario.yaml").passed                           # one run: True, False, or None for inconclusive
+    failsim.run("scenario.yaml").passed                           # True, False, or None for inconclusive
     failsim.check("scenario.yaml").passed                         # every timing
     failsim.survive("cluster.yaml")                               # which failures a design survives
     failsim.check_procedure("change.ps1", "cluster.yaml").passed  # a change script
@@ -17,7 +17,7 @@ Other functions judge a whole file:
 The source has nine subsystems, and each imports only from those below it. Start with `checkpoint/engine.py`, which
 saves and restores checkpoints.
 
-    Interfaces       cli, pytest_plugin, strategies, playground, lab, gate, harness, api, winreg
+    Interfaces       cli, pytest_plugin, strategies, playground, lab, gate, harness, api, winreg, routes
     Script checker   scripts
     Design review    design
     Reports          results, report

@@ -16,23 +16,15 @@ from typing import TYPE_CHECKING, Any
 
 from msgspec.structs import asdict, replace
 
-from failsim.checkpoint.policy import Policy
 from failsim.cluster.profile import Profile
 from failsim.declarations.risks import parse_accepted
-from failsim.driver.core.choices import PinnedSource
-from failsim.driver.run import make_choice_source
 from failsim.explore.blame import SCHEDULES, SmallestFix, blame_all
-from failsim.explore.causes import diagnose
 from failsim.explore.checker.search import AT_MOST
 from failsim.explore.maps import loss_map as lossmap
-from failsim.explore.repair.adviser import Adviser
-from failsim.explore.reruns.chance import find_chances
-from failsim.explore.reruns.deciding import find_deciding
-from failsim.explore.reruns.sequence import FOR_CHECK, FOR_FAILURES, Reruns, check_and_rerun
-from failsim.explore.reruns.slow_end import estimate_slow_end, list_own_limits, needs_slow_end
-from failsim.explore.runs.alternatives import judge_run, list_texts, may_be_uncertain
-from failsim.explore.runs.job import Job, Timing
-from failsim.explore.runs.rerun import RunResult, load_recipe_scenario, replay_recipe, run_scenario
+from failsim.explore.reruns.sequence import FOR_CHECK, FOR_FAILURES
+from failsim.explore.reruns.slow_end import list_own_limits, needs_slow_end
+from failsim.explore.runs.alternatives import list_texts, may_be_uncertain
+from failsim.explore.runs.rerun import load_recipe_scenario, replay_recipe
 from failsim.explore.runs.token import ReplayRecipe, decode_token
 from failsim.explore.shrink import Shrunk
 from failsim.explore.shrink import shrink as run_shrink
@@ -45,10 +37,14 @@ from failsim.history.events import AnyEvent, End
 from failsim.history.ledger import Ledger
 from failsim.inventory.model import ClusterError, is_collected
 from failsim.judge.conditions import OwnerCondition
+from failsim.judge.result import Standard
 from failsim.judge.tracking.monitor import Monitor
 from failsim.limits.time_limit import Limits, check_within
+from failsim.report.expected_failure import ONE_TIMING
 from failsim.report.result_observers import report_result
 from failsim.results import Check, LossMap, QuickCheck, Run, Sweep
+from failsim.routes.runs import check_cases, parse_policy, parse_until, replay_run, run_once, run_shown_case
+from failsim.routes.tests import RunSettings, judge_file
 from failsim.scenario import loader
 from failsim.scenario.cases import with_case
 from failsim.scenario.discovery import load_discovered
@@ -59,7 +55,6 @@ from failsim.scenario.script_protocol import InputError
 from failsim.scenario.times import Time, to_microseconds
 from failsim.scripts.runbook.options import ProcedureOptions, with_settings
 from failsim.simulated.run import collect_final_images, start_run
-from failsim.stored.tokens import rename_choices
 from failsim.syntax import yaml_writer
 from failsim.syntax.sequences import select_keys
 from failsim.syntax.yaml_document import quoted
@@ -290,8 +285,12 @@ def run(
     until: Time | None = None,
     naive: bool = False,
     strict: bool = False,
+    check: bool | None = None,
+    budget: int | None = None,
 ) -> Run:
-    """Run a scenario once. The same arguments always give the same run, byte for byte.
+    """Judge a scenario in every timing, and return one run: the default timing, unless it passes and another fails.
+
+    The same arguments always give the same run, byte for byte. `seed` and `choices` select one timing.
 
     - `seed`: pick at random the times and faults that the scenario leaves open.
     - `choices`: set them by name instead, such as `step/3/1`. Any that are not named take their default. One that
@@ -300,57 +299,14 @@ def run(
     - `profile`: `nt4` or `wsfc`, instead of the scenario's. Settings that the scenario states explicitly are kept.
     - `until`: the time at which the run ends.
     - `naive`: simulate every heartbeat, poll and renewal individually. This is slower and gives the same history.
-    - `strict`: fail on warnings, which the result lists in `all_warnings`.
+    - `strict`: also fail on the warnings that are only notes. The result lists them in `all_warnings`.
+    - `check`: False tries only one timing. True removes the search's limit of work, beyond which it is inconclusive.
+    - `budget`: the search's limit of work, in simulation steps. Beyond it, a sample of timings can pass.
 
     Raises `ValueError` for an unknown policy or profile, or an invalid time.
     """
-    until = _parse_until(until)
-    result, _ = _run_shown_case(_with_profile(scenario, profile), seed, policy, until, choices=choices, naive=naive)
-    result.unapplied_choice = result.diverged
-    return report_result(result.as_strict() if strict else result)
-
-
-def _run_shown_case(
-    scenario: Scenario,
-    seed: int | None,
-    policy: str | None,
-    until: int | None,
-    *,
-    choices: Mapping[str, int] | None = None,
-    naive: bool = False,
-) -> tuple[Run, Scenario]:
-    """Return the run and its scenario. For a procedure, that is the case that is shown."""
-    chosen = _parse_policy(policy) or scenario.cluster.policy
-    choices = None if choices is None else rename_choices(choices)
-    source = None if choices is None else PinnedSource(choices)
-    run_once = partial(run_scenario, seed=seed, policy=chosen, until=until, source=source, pinned=choices, naive=naive)
-    if scenario.has_open_cases:
-        from failsim.scripts.runbook.scenarios import run_all_cases  # noqa: PLC0415 - only for a procedure
-
-        return run_all_cases(scenario, chosen, until, run_once)
-
-    result = run_once(scenario)
-    job = Job(scenario, chosen, until)
-    shown = _to_run(job, result, source or make_choice_source(scenario, seed), seed)
-    shown.find_chances = partial(find_chances, job, result)
-    return shown, scenario
-
-
-def _to_run(job: Job, result: RunResult, timing: Timing, seed: int | None) -> Run:
-    """Return the result of a run or a replay, which makes its reruns on demand (see `failsim.explore.reruns`)."""
-    shown = Run(
-        history=result.history,
-        replay=partial(job.make_token, result, seed),
-        file=job.scenario.file,
-        diverged=result.departure,
-        adviser=Adviser(job.scenario, result.taken, job.policy, job.until),
-        monitor=result.monitor,
-        uncertainty=judge_run(result, job),
-    )
-    shown.find_deciding = partial(find_deciding, job, [timing], only_run=result)
-    shown.defer_estimate(job.scenario, partial(estimate_slow_end, job, [timing], only_run=result))
-    shown.diagnose = partial(diagnose, job, [PinnedSource(result.taken)])
-    return shown
+    settings = RunSettings(check, strict, seed, policy, parse_until(until), budget=budget, choices=choices, naive=naive)
+    return report_result(judge_file(_with_profile(scenario, profile), settings))
 
 
 def stream(
@@ -370,7 +326,7 @@ def stream(
     20,000 events is not repeated with slow starts and stops, so it lacks the warning that those would lose an edit.
     """
     scenario = _with_profile(scenario, profile)
-    run_whole = partial(run, scenario, seed=seed, policy=policy, until=until, naive=naive)
+    run_whole = partial(run_once, scenario, seed=seed, policy=policy, until=parse_until(until), naive=naive)
     if may_be_uncertain(scenario) or list_own_limits(scenario):
         return iter(run_whole().history)
 
@@ -378,10 +334,10 @@ def stream(
         is_repeated = isinstance(event, End) and event.id <= _MAX_REPEATED_EVENTS and needs_slow_end(scenario)
         return run_whole().history[-1] if is_repeated else event
 
-    chosen = _parse_policy(policy) or scenario.cluster.policy
+    chosen = parse_policy(policy) or scenario.cluster.policy
     # Only a monitor notices all outdated data that a command reads. A plain ledger needs less memory.
     ledger = Monitor if any(list_texts(scenario)) else Ledger
-    started = start_run(scenario, seed=seed, policy=chosen, until=_parse_until(until), naive=naive, ledger=ledger)
+    started = start_run(scenario, seed=seed, policy=chosen, until=parse_until(until), naive=naive, ledger=ledger)
     return (add_findings(event) for event in started.stream())
 
 
@@ -393,9 +349,9 @@ def replay(token: str, scenario: ScenarioOrPath | None = None) -> Run:
     """
     recipe = decode_token(token, scenario if isinstance(scenario, Scenario) else None)
     scenario = _scenario_to_replay(recipe, scenario)
-    result = replay_recipe(recipe, scenario)
-    job = Job(_with_profile(scenario, recipe.profile), recipe.policy, recipe.until)
-    return report_result(_to_run(job, result, result.taken, recipe.seed))
+    result = replay_run(recipe, scenario).held_to(Standard.FINDINGS)
+    result.timings = ONE_TIMING
+    return report_result(result)
 
 
 def blame(
@@ -414,15 +370,15 @@ def blame(
     """
     if at_most < 1:
         raise ValueError(f"at_most must be at least 1, not {at_most}")
-    return run_and_blame(_with_profile(scenario, profile), seed, policy, _parse_until(until), at_most)[1]
+    return run_and_blame(_with_profile(scenario, profile), seed, policy, parse_until(until), at_most)[1]
 
 
 def run_and_blame(
     scenario: Scenario, seed: int | None, policy: str | None, until: int | None, at_most: int
 ) -> tuple[Run, dict[str, SmallestFix | None]]:
     """Return the run that `blame` analyzes, and its fixes."""
-    shown, case = _run_shown_case(scenario, seed, policy, until)
-    return shown, blame_all(case, seed=seed, policy=_parse_policy(policy), until=until, schedules=at_most)
+    shown, case = run_shown_case(scenario, seed, policy, until)
+    return shown, blame_all(case, seed=seed, policy=parse_policy(policy), until=until, schedules=at_most)
 
 
 def sweep(
@@ -447,7 +403,7 @@ def sweep(
       are spawned, so the calling script needs `if __name__ == "__main__":`.
     - `out`: a folder for the results. Repeating the call resumes from it.
     - `progress`: called as `progress(done, seeds)`.
-    - `strict`: fail on warnings.
+    - `strict`: also fail on the warnings that are only notes.
 
     Raises `ValueError` for an invalid option.
     """
@@ -456,8 +412,8 @@ def sweep(
     swept = run_sweep(
         _with_profile(scenario, profile),
         seeds=seeds,
-        policy=_parse_policy(policy),
-        until=_parse_until(until),
+        policy=parse_policy(policy),
+        until=parse_until(until),
         executor=executor,
         jobs=jobs,
         out=None if out is None else Path(out),
@@ -465,7 +421,7 @@ def sweep(
         progress=progress,
     )
     result = Sweep(**asdict(swept))
-    return report_result(result.as_strict() if strict else result)
+    return report_result(result.held_to(Standard.choose(strict=strict)))
 
 
 def check(
@@ -490,9 +446,9 @@ def check(
     - `jobs`: the number of worker processes. They are spawned, so the calling script needs
       `if __name__ == "__main__":`.
     - `progress`: called as `progress(done, left)`.
-    - `strict`: fail on warnings.
+    - `strict`: also fail on the warnings that are only notes.
     - `tolerate`: accept an unavoidable loss whose window is at most this long, such as `"1s"`.
-    - `details`: also try other orders of the nodes, and search availability if nothing is expected of it.
+    - `details`: False skips the other orders of the nodes, and only samples the changes and roles that nothing expects.
 
     Raises `ValueError` for an invalid option.
     """
@@ -508,30 +464,7 @@ def check(
     result = search(stops_early=True)
     if result.is_probed:
         result = QuickCheck(**asdict(result), probed=result, search=search)
-    return report_result(result.as_strict() if strict else result)
-
-
-def check_cases(
-    scenario: Scenario,
-    reruns: Reruns,
-    policy: str | None,
-    until: Time | None,
-    progress: Callable[[int, int], None] | None,
-    **options: Any,
-) -> Check:
-    """Check a scenario, or each case of a procedure, with these reruns. `options`: as for `explore.check.check`."""
-    chosen = _parse_policy(policy)
-    end = _parse_until(until)
-    check_once = partial(check_and_rerun, reruns=reruns, progress=progress, policy=chosen, until=end, **options)
-    if scenario.has_open_cases:
-        from failsim.scripts.runbook.scenarios import check_all_cases  # noqa: PLC0415 - only for a procedure
-
-        checked = check_all_cases(scenario, chosen, end, check_once)
-    else:
-        checked = check_once(scenario)
-    if checked.interrupted:
-        raise KeyboardInterrupt
-    return Check(**asdict(checked))
+    return report_result(result.held_to(Standard.choose(strict=strict)))
 
 
 @sharing()
@@ -627,13 +560,13 @@ def loss_map(
     Name a range by its step's label, as `step/2`, or by its choice (`may/1/at/1`,
     `checkpoint_save/Spooler/00000001/1`). Raises `failsim.MapError`.
     """
-    chosen = _parse_policy(policy)
+    chosen = parse_policy(policy)
     drawing = lossmap.loss_map(
-        _with_profile(scenario, profile), windows, policy=chosen, until=_parse_until(until), at_most=at_most
+        _with_profile(scenario, profile), windows, policy=chosen, until=parse_until(until), at_most=at_most
     )
     if drawing.interrupted:
         raise KeyboardInterrupt
-    return report_result(LossMap(**asdict(drawing)))
+    return report_result(LossMap(**asdict(drawing)).held_to(Standard.FINDINGS))
 
 
 def images(
@@ -650,8 +583,8 @@ def images(
     are internal to the checkpoint store.
     """
     scenario = _with_profile(scenario, profile)
-    chosen = _parse_policy(policy) or scenario.cluster.policy
-    return collect_final_images(scenario, seed=seed, policy=chosen, until=_parse_until(until))
+    chosen = parse_policy(policy) or scenario.cluster.policy
+    return collect_final_images(scenario, seed=seed, policy=chosen, until=parse_until(until))
 
 
 def shrink(token: str, scenario: ScenarioOrPath | None = None, *, write: str | None = None) -> Shrunk:
@@ -680,14 +613,6 @@ def _scenario_to_replay(recipe: ReplayRecipe, given: ScenarioOrPath | None) -> S
     if recorded is None or recorded.case is None or recorded.has_open_cases or not scenario.has_open_cases:
         return scenario
     return with_case(scenario, recorded.case.answers)
-
-
-def _parse_policy(name: str | None) -> Policy | None:
-    return None if name is None else Policy(name)
-
-
-def _parse_until(until: Time | None) -> int | None:
-    return None if until is None else to_microseconds(until, "until")
 
 
 def as_scenario(scenario: ScenarioOrPath) -> Scenario:

@@ -29,16 +29,16 @@ from failsim.files import outputs
 from failsim.files.writer import write_file
 from failsim.history.context_json import Deferred
 from failsim.history.fates import Fate, all_survive, join_fates
-from failsim.history.notes import UNCHECKED_LOSS, ScenarioNote
+from failsim.history.notes import ScenarioNote
 from failsim.json_types import JsonObject
 from failsim.judge.failures.failure import Subject
 from failsim.judge.failures.stored_failures import get_failure
 from failsim.judge.findings.warnings import describe_losses
 from failsim.judge.outages import Diagnosis
 from failsim.judge.outages.estimate import Estimate
-from failsim.judge.result import decide
+from failsim.judge.result import Standard
 from failsim.judge.verdict import Verdict
-from failsim.judge.wording import describe_example, format_count, name_result
+from failsim.judge.wording import RESULT_WORDS, describe_example, format_count
 from failsim.scenario.model import Fault, Scenario
 from failsim.scenario.times import Time, to_microseconds
 from failsim.syntax.reprs import make_result_repr
@@ -56,6 +56,7 @@ class Run(Verdict):
     find_chances: Callable[[], tuple[Chance, ...]] = tuple
     find_deciding: Callable[[], tuple[ScenarioNote, ...]] = tuple
     diagnose: Callable[[Verdict], Diagnosis] | None = None
+    only_detects_changes = False
     unapplied_choice: str | None = None
     """The pinned choice from which the run diverged, if any."""
 
@@ -65,6 +66,7 @@ class Run(Verdict):
         """Say how to find `estimate` when it is first needed."""
         self.has_regression_limits = scenario.has_regression_limits
         self.regression_keys = scenario.regression_keys
+        self.only_detects_changes = scenario.only_detects_changes
         self._estimate = Deferred(find)
         if needs_slow_end(scenario):  # otherwise, neither the warnings nor a saved history need another run
             self.add_findings(estimate=self._estimate)
@@ -84,6 +86,9 @@ class Run(Verdict):
         """The assumed settings whose alternative changes the result. Finding them repeats the run."""
         return without_repeats(self.find_deciding(), self._saved_estimate)
 
+    def list_tested_assumptions(self) -> tuple[ScenarioNote, ...]:
+        return () if self.only_detects_changes else self.deciding
+
     @cached_property
     def chances(self) -> tuple[Chance, ...]:
         """The choices that decided an expectation, such as a tie-breaker. Finding them repeats the run."""
@@ -98,16 +103,6 @@ class Run(Verdict):
                 f"the run diverged from 'choices', so correct or remove them: {self.unapplied_choice}",
             )
         return super().undecided
-
-    @property
-    def passed(self) -> bool | None:
-        """True for a pass, False for a failure, and None if the run is inconclusive. `reasons` says why."""
-        return decide(failures=self.failures, unresolved=self.unresolved, incomplete=bool(self.unapplied_choice))
-
-    @property
-    def reasons(self) -> tuple[str, ...]:
-        """The failures, then everything that is inconclusive, one line each. Empty for a pass."""
-        return (*self.failures, *self.undecided)
 
     def plot(self, ax: Axes | None = None, *, linear: bool = False) -> Axes:
         """Draw the timeline, in seconds. Idle periods are compressed unless `linear` is true."""
@@ -199,16 +194,16 @@ class QuickCheck(Check, kw_only=True):
         return self.search()
 
     def __getattribute__(self, name: str) -> Any:
-        if name.startswith("_") or name in ("probed", "search", "as_strict"):
+        if name.startswith("_") or name in ("probed", "search", "as_strict", "held_to"):
             return super().__getattribute__(name)
         is_known = name in ("passed", "picture", "plot_picture", "scenario", "policy", "until")
         return getattr(self.probed if is_known else self._whole, name)
 
-    def as_strict(self) -> Self:
-        return replace(self, probed=self.probed.as_strict(), search=self._search_strictly)
+    def held_to(self, standard: Standard) -> Self:
+        return replace(self, probed=self.probed.held_to(standard), search=partial(self._search_held_to, standard))
 
-    def _search_strictly(self) -> Check:
-        return self._whole.as_strict()
+    def _search_held_to(self, standard: Standard) -> Check:
+        return self._whole.held_to(standard)
 
     def __eq__(self, other: object) -> bool:
         return self._whole == other
@@ -279,7 +274,7 @@ class LossMap(lossmap.LossMap, kw_only=True):
         from failsim.report.notebook import render_loss_map as shown  # noqa: PLC0415 - for notebooks
         from failsim.report.result_summary import add_summary  # noqa: PLC0415
 
-        return shown(add_summary(self._named(), self.scenario, self.deciding, warnings=self.all_warnings))
+        return shown(add_summary(self._named(), self.scenario, self.deciding, result=self))
 
     def _shown(self, write: str | None) -> str:
         labels = distinct(label for part in self.parts for label, _ in part.fates)
@@ -353,7 +348,7 @@ def summarize(result: check.Check | sweep.Sweep) -> JsonObject:
     from failsim.report.result_summary import add_summary  # noqa: PLC0415 - only for a report
 
     failing = replay_failures(result)
-    return add_summary(to_document(result), result.scenario, result.deciding, failing, result.all_warnings)
+    return add_summary(to_document(result), result.scenario, result.deciding, failing, result)
 
 
 def replay_failures(result: check.Check | sweep.Sweep) -> Iterator[Verdict]:
@@ -365,15 +360,15 @@ def list_example_tokens(result: check.Check | sweep.Sweep) -> list[str]:
     """Return a run for each failure. If there is none, return one for each loss, and then for each other fate."""
     if result.failing:
         return list(distinct(each.replay for each in result.failing.values() if each.replay))
+    if isinstance(result, check.Check) and result.counterexample:
+        return [result.counterexample]
 
     tokens = [each.replay for each in result.unlabeled.values()]
     fates = [each for writes in result.writes.values() for each in writes.fates.items()]
     fates.sort(key=lambda each: all_survive(each[0]))
     tokens += (example.replay for _, example in fates)
-    if isinstance(result, sweep.Sweep) and not result.scenario.expect.stated:
+    if isinstance(result, sweep.Sweep):
         tokens += (share.replay for role in result.availability.roles.values() for share in role.ends_down.values())
-    elif isinstance(result, check.Check) and result.availability and not result.scenario.expect.stated:
-        tokens += (each.replay or "" for each in result.availability.comes_back.values() if each.always is False)
     return list(distinct(filter(None, tokens)))
 
 
@@ -381,6 +376,7 @@ def _replay(token: str, scenario: Scenario) -> Run:
     recipe = decode_token(token, scenario)
     replayed = replay_recipe(recipe, scenario)
     run = Run(replayed.history, monitor=replayed.monitor, file=scenario.file)
+    run.standard = Standard.FINDINGS
     # A fix that helps only this timing would fail the next search, so it must also pass with the slowest timers.
     timings = PinnedSource(replayed.taken), PinnedSource(scenario.choices, last_choice)
     run.diagnose = partial(diagnose, Job(scenario, recipe.policy, recipe.until), timings)
@@ -389,8 +385,7 @@ def _replay(token: str, scenario: Scenario) -> Run:
 
 def _summary(result: Run | Check | Sweep | LossMap, subject: str, *details: str) -> str:
     """Build a one-line repr. An inconclusive result shows its first reason instead of the details."""
-    has_loss = result.passed and any(warning.code == UNCHECKED_LOSS for warning in result.all_warnings)
-    word = name_result(result.passed, has_unexpected_loss=bool(has_loss))
+    word = RESULT_WORDS[result.passed]
     if result.passed is None:
         details = (_first_few(result.reasons, 1),)
     return make_result_repr(subject, word, *details)

@@ -13,6 +13,7 @@ import failsim
 from failsim.playground.worker import reply
 from tests.benchmarks.cpu_time import time_call
 from tests.playground.own_player import Player, copy_cluster
+from tests.support.runs import run_once
 
 MEASURED = (1, 5, 15)
 REPEATS = 3
@@ -48,7 +49,7 @@ def measure(cluster, clicks=MEASURED):
 
 
 def run_plainly(scenario):
-    assert failsim.run(scenario).passed
+    assert run_once(scenario).passed
 
 
 if __name__ == "__main__":

@@ -4,18 +4,18 @@ from __future__ import annotations
 
 from collections.abc import Iterator
 
-import failsim
 from failsim.history import events
 from failsim.history.events import AnyEvent, Change, Trigger
 from failsim.history.ledger import Ledger
 from failsim.judge.verdict import Verdict
 from failsim.registry import KeyPath, Value
 from tests.library import scenario
+from tests.support.runs import run_once
 
 
 def busy(count: int) -> Verdict:
     """An application that writes one of fifty values again and again, each saved; now and then an edit is undone."""
-    begin = failsim.run(scenario("offline-edit")).begin
+    begin = run_once(scenario("offline-edit")).begin
     ledger = Ledger(begin)
     history: list[AnyEvent] = [begin, *map(ledger.take, _busy(count - 2))]
     history.append(events.End(id=len(history) + 1, at=history[-1].at, reason="until"))

@@ -12,6 +12,7 @@ from tests.benchmarks import cases, own_clicks, scaling
 from tests.benchmarks.busy_cluster import busy, restless
 from tests.benchmarks.memory import peak
 from tests.playground.own_player import TWO_SITES, copy_cluster
+from tests.support.runs import run_once
 
 
 def test_skipping_heartbeats_preserves_busy_cluster_history() -> None:
@@ -39,7 +40,7 @@ def test_streamed_history_equals_stored_history() -> None:
 @pytest.mark.parametrize("case", scaling.CASES, ids=lambda case: case.name)
 def test_scaling_input_loses_a_change_at_every_size(case, tmp_path) -> None:
     small, large = (case.write(tmp_path / str(size), size) for size in (2, 3))
-    results = [failsim.run(failsim.runbook(each / scaling.SCRIPT, each / scaling.CLUSTER)) for each in (small, large)]
+    results = [run_once(failsim.runbook(each / scaling.SCRIPT, each / scaling.CLUSTER)) for each in (small, large)]
     assert [each.passed for each in results] == [False, False]
     assert results[0].history != results[1].history
 

@@ -8,6 +8,7 @@ import failsim
 from failsim.history import events
 from failsim.judge.outages.availability import derive_availability
 from tests.benchmarks import long_faults, years
+from tests.support.runs import run_once
 
 
 @pytest.mark.sampled(one_in=3)
@@ -21,7 +22,7 @@ def test_longer_outage_costs_no_more(faults):
 @pytest.mark.slow
 def test_explaining_outages_is_linear_in_their_number():
     faults = years.OUTAGES["a witness that fails during a crash"]
-    few, many = (failsim.run(years.overlapping(faults, 2, repeat)).history for repeat in (3, 30))
+    few, many = (run_once(years.overlapping(faults, 2, repeat)).history for repeat in (3, 30))
     calls = [years.count_calls(partial(derive_availability, history, ())) for history in (few, many)]
     assert calls[1] / len(many) < 1.1 * calls[0] / len(few)
 
@@ -30,10 +31,10 @@ def test_explaining_outages_is_linear_in_their_number():
 def test_skipped_witness_restarts_keep_their_schedule(lasts, minutes):
     steps = f"steps: [{{at: 0s, fault: share-offline, for: {lasts}}}]\nuntil: 65min"
     scenario = failsim.loads(years.CLUSTER.replace("  nodes:", "  timing: {witness_check: 1min}\n  nodes:") + steps)
-    history = failsim.run(scenario).history
+    history = run_once(scenario).history
     restarts = [each.at for each in history if isinstance(each, events.WitnessRestarted)]
     assert restarts == [(1 + minutes) * 60_000_000]
-    assert history == failsim.run(scenario, naive=True).history
+    assert history == run_once(scenario, naive=True).history
 
 
 SHARE = r"{model: NodeAndFileShareMajority, witness: '\\FILES\Witness'}"
@@ -46,8 +47,8 @@ def restart_minutes(nodes, quorum, steps):
     timing = "timing: {witness_restart: 4min, heartbeat: 5s, heartbeats_missed: 10}"
     cluster = cluster.replace("  nodes:", f"  {timing}\n  nodes:")
     scenario = failsim.loads(f"{cluster}steps: [{', '.join(steps)}]\nuntil: 20min")
-    history = failsim.run(scenario).history
-    assert history == failsim.run(scenario, naive=True).history
+    history = run_once(scenario).history
+    assert history == run_once(scenario, naive=True).history
     return [each.at // 60_000_000 for each in history if isinstance(each, events.WitnessRestarted)]
 
 
@@ -77,6 +78,6 @@ def test_lossy_network_costs_under_five_calls_per_heartbeat():
 @pytest.mark.slow
 def test_roles_share_the_cost_of_explaining_a_storage_outage():
     steps = "steps: [{at: 1min, fault: unavailable, storage: SAN, for: 4h}]\nuntil: 5h"
-    few, many = (failsim.run(failsim.loads(long_faults.on_one_array(roles) + steps)).history for roles in (1, 4))
+    few, many = (run_once(failsim.loads(long_faults.on_one_array(roles) + steps)).history for roles in (1, 4))
     calls = [years.count_calls(partial(derive_availability, history, ())) for history in (few, many)]
     assert calls[1] / len(many) < 2 * calls[0] / len(few)

@@ -10,6 +10,7 @@ import simpy
 
 import failsim
 from failsim.scenario.model import Scenario
+from tests.support.runs import run_once
 
 CLUSTER = r"""
 scenario: Years
@@ -47,7 +48,7 @@ def at_random(years: int) -> Scenario:
 
 def explain(scenario: Scenario) -> object:
     """Run a scenario, judge it and explain its outages."""
-    verdict = failsim.run(scenario, seed=1)
+    verdict = run_once(scenario, seed=1)
     return verdict.failures, verdict.availability
 
 

@@ -10,6 +10,7 @@ import failsim
 from failsim.commands.parse import ClusterNames, CommandError, FileReaders, parse_command
 from tests.fuzz import test_hives, test_language, test_scenarios
 from tests.library import FILES
+from tests.support.runs import run_once
 from tests.syntax.quoting import cases, test_read_back
 
 COMMANDS_PER_SEED = 200
@@ -44,7 +45,7 @@ def check_sequence(seed: int) -> Counter[str]:
         scenario = failsim.loads(test_language.day(Random(seed)))
     except failsim.ScenarioError:
         return Counter(["skipped"])
-    json.dumps(failsim.run(scenario, seed=seed).to_json())
+    json.dumps(run_once(scenario, seed=seed).to_json())
     return Counter(["runs"])
 
 

@@ -11,6 +11,7 @@ from failsim.cli import main
 from failsim.report.markdown import markdown
 from tests.support.junit_text import junit
 from tests.support.runbook_command import CLUSTER, SET, START, STOP, folder, runbook  # noqa: F401 - the fixture
+from tests.support.runs import run_once
 
 TEXT = f"Send-Note\nif ($false) {{ {SET.format(1)} }}\nReset-Everything\n{SET.format(8080)}\n"
 OPTIONS = ("--harmless", "Send-Note")
@@ -23,7 +24,7 @@ def page(*options):
 
 def written():
     runbook("a.ps1", TEXT, *OPTIONS, "--scenario", "out.yaml")
-    return failsim.run(failsim.load("out.yaml"))
+    return run_once(failsim.load("out.yaml"))
 
 
 REPORTS = {

@@ -24,6 +24,7 @@ from failsim.judge.verdict import Verdict
 from failsim.report.console.scenario_result import show_scenario
 from tests.library import NAMES, ROOT, scenario, verdict_of
 from tests.support.command_line import EDIT, TIDY, called, process
+from tests.support.runs import run_once
 
 
 def test_help_shows_examples_and_no_arguments_show_help(capsys: pytest.CaptureFixture[str]) -> None:
@@ -188,7 +189,7 @@ def test_history_is_independent_of_the_working_directory(capsys: pytest.CaptureF
 @pytest.mark.parametrize("wrong", [-5, "5", 1.5, True, "-1s"])
 def test_invalid_until_is_rejected_by_every_function(wrong):
     edit = failsim.load(EDIT)
-    for call in (failsim.run, failsim.stream, failsim.check, failsim.blame, failsim.loss_map, failsim.images):
+    for call in (run_once, failsim.stream, failsim.check, failsim.blame, failsim.loss_map, failsim.images):
         with pytest.raises(ValueError, match=f"until={wrong!r}: "):
             call(edit, until=wrong)
     with pytest.raises(ValueError, match=f"until={wrong!r}: "):
@@ -197,8 +198,8 @@ def test_invalid_until_is_rejected_by_every_function(wrong):
 
 def test_time_accepts_a_string_or_microseconds():
     edit = failsim.load(EDIT)
-    run = failsim.run(edit, until="1min30s")
-    assert run.ended_at == failsim.run(edit, until=90_000_000).ended_at == 90_000_000
+    run = run_once(edit, until="1min30s")
+    assert run.ended_at == run_once(edit, until=90_000_000).ended_at == 90_000_000
     assert run.at("15s").registry == run.at(15_000_000).registry
     text = (ROOT / "scenarios" / "tidy-change.txt").read_bytes()
     texts = [failsim.runbook("x.txt", edit, text=text, pace=pace).steps for pace in ("30s", 30_000_000)]
@@ -396,7 +397,7 @@ def test_only_copyable_commands_exceed_the_terminal_width(width: int, name: str)
 def test_lane_command_wraps_after_a_backslash_or_hyphen() -> None:
     """A prompt that stands alone, or half a name, is no command that somebody recognises."""
     out = io.StringIO()
-    show_scenario(failsim.run(scenario("wrong-node")), Console(file=out, width=64, highlight=False), verbose=True)
+    show_scenario(run_once(scenario("wrong-node")), Console(file=out, width=64, highlight=False), verbose=True)
     lane = [line[8:].split("\u2502")[0].rstrip() for line in out.getvalue().splitlines()]
     assert ">" not in [line.strip() for line in lane]
     assert any(line.endswith("SOFTWARE\\") for line in lane), lane

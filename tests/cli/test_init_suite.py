@@ -19,6 +19,7 @@ from failsim.files.path_patterns import to_relative
 from failsim.gate import suite_update
 from failsim.scenario.editor_schema import schema
 from tests.library import ROOT
+from tests.support.runs import run_once
 
 SERVICE = r"--service Orders --checkpoint 'SOFTWARE\Contoso'"
 TWO_NODES = f"--nodes A,B --release 2022 --witness disk {SERVICE}"
@@ -43,7 +44,7 @@ def init(options: str) -> Result:
 def list_failing(pattern: str = "*") -> dict[str, str]:
     """The first reason of each test that does not pass, by `FILE::NAME` without the folder and extension."""
     scenarios = failsim.find_scenarios(f"scenarios/{pattern}.yaml")
-    results = {each.file[len("scenarios/") :].replace(".yaml", ""): failsim.run(each).as_strict() for each in scenarios}
+    results = {each.file[len("scenarios/") :].replace(".yaml", ""): run_once(each).as_strict() for each in scenarios}
     return {name: result.reasons[0] for name, result in results.items() if not result.passed}
 
 
@@ -324,7 +325,7 @@ def test_failback_and_anti_affinity_are_tested() -> None:
     assert not any(",fails," in row for row in read_rows())
     assert [each.variant for each in failsim.variants("scenarios/anti-affinity.yaml")] == ["shop", "mail"]
     (failback,) = failsim.variants("scenarios/failback.yaml")
-    assert failsim.run(failback).ended_at > 25 * 3_600_000_000  # the next window opens at 01:00
+    assert run_once(failback).ended_at > 25 * 3_600_000_000  # the next window opens at 01:00
 
     write_cluster(tuned.replace("FailbackWindowStart: 1, FailbackWindowEnd: 4, ", ""))
     assert "FailbackWindowStart was 1, and is now not set" in list_failing("configuration")["configuration::shop"]

@@ -9,6 +9,7 @@ import pytest
 import failsim
 from failsim.scripts.detect import shell_for_file
 from tests.support.runbook_command import ADD, CLUSTER, KEY, SET, START, STOP, folder, runbook  # noqa: F401 - the fixture
+from tests.support.runs import run_once
 
 FUNCTION = f"function Set-Port([int]$Port) {{\n  {SET.format('$Port')}\n}}\n"
 
@@ -45,7 +46,7 @@ def test_an_input_is_used_listed_and_kept_in_the_scenario_and_the_token(call):
     document = json.loads(result.stdout)
     assert (result.exit_code, port(document)) == (0, 8080)
     assert document["assumptions"]
-    for again in (failsim.run(failsim.load("out.yaml")), failsim.replay(document["replay"])):
+    for again in (run_once(failsim.load("out.yaml")), failsim.replay(document["replay"])):
         assert (again.passed, port(again.to_json())) == (True, 8080)
 
 
@@ -113,7 +114,7 @@ def test_the_fix_is_tried_with_the_inputs():
 def test_python_api_accepts_the_same_inputs():
     text = f"param($P)\nSend-Note\nfunction Go {{ {SET.format('([int]$P + [int]$env:Q)')} }}"
     inputs = {"arguments": [8000], "call": "Go", "env": {"Q": 80}, "harmless": ["Send-Note"]}
-    run = failsim.run(failsim.runbook("a.ps1", CLUSTER.load(), text=text, **inputs))
+    run = run_once(failsim.runbook("a.ps1", CLUSTER.load(), text=text, **inputs))
     assert (run.passed, port(run.to_json())) == (True, 8080)
     assert {"8000", "Go", "Q=80", "Send-Note"} <= {each.text for each in run.assumptions}
     with pytest.raises(ValueError, match="must be a list of strings"):

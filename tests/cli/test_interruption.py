@@ -21,6 +21,7 @@ import pytest
 import failsim
 from failsim.explore.runs.executors import process_pool
 from tests.library import ROOT
+from tests.support.runs import run_once
 
 pytestmark = pytest.mark.skipif(not sys.platform.startswith("linux"), reason="asks /proc what runs")
 
@@ -110,7 +111,7 @@ def computed(group: int) -> dict[int, float]:
 def test_interrupt_reports_progress_and_the_next_step(name: str, to_all: bool, folder: Path) -> None:
     arguments, says = CALLS[name]
     if name == "shrink":
-        token = failsim.run(failsim.load(folder / "busier.yaml")).replay
+        token = run_once(failsim.load(folder / "busier.yaml")).replay
         arguments = tuple(token if each == "TOKEN" else each for each in arguments)
     made = set(folder.iterdir())
     command = begun(*arguments, cwd=folder)

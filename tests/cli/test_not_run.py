@@ -7,6 +7,7 @@ import pytest
 
 import failsim
 from failsim.cli import main
+from tests.support.runs import run_once
 
 SCENARIO = r"""
 scenario: An installer runs where the spooler is found offline
@@ -60,19 +61,19 @@ def test_unanalyzed_line_is_inconclusive_on_real_processes(capsys, tmp_path):
 
 def test_unanalyzed_line_does_not_hide_a_failure():
     failing = failsim.loads(LATE.replace("anomalies: []", "resources: {Spooler: {state: Online}}"))
-    assert (failsim.run(failing).passed, failsim.sweep(failing, seeds=2).passed) == (False, False)
+    assert (run_once(failing).passed, failsim.sweep(failing, seeds=2).passed) == (False, False)
 
 
 def test_notebook_reports_the_unanalyzed_line():
     late = failsim.loads(LATE)
-    for each in (failsim.run(late), failsim.sweep(late, seeds=2)):
+    for each in (run_once(late), failsim.sweep(late, seeds=2)):
         assert "line 1 was not analyzed" in each._repr_html_().partition("INCONCLUSIVE")[2]
 
 
 @pytest.mark.slow
 def test_sweep_reports_the_first_seed_among_its_own_seeds(tmp_path):
     scenario = failsim.loads(SCENARIO.replace("at: 50s", "at: 62s"))
-    first = next(seed for seed in range(60) if failsim.run(scenario, seed=seed).passed_over)
+    first = next(seed for seed in range(60) if run_once(scenario, seed=seed).passed_over)
     (left,) = failsim.sweep(scenario, seeds=60, out=tmp_path).left
     assert left.endswith(f"first with seed {first}")
     assert failsim.sweep(scenario, seeds=first, out=tmp_path).passed is True
@@ -105,4 +106,4 @@ def test_stored_sweep_without_unanalyzed_lines_is_rerun(tmp_path):
 def test_variable_in_both_global_and_script_scope_is_inconclusive(before, passed):
     line = next(each.strip() for each in LATE.splitlines() if "setup.exe" in each)
     script = f"{before}; if ($stop) {{ Start-ClusterResource Spooler }}"
-    assert failsim.run(failsim.loads(LATE.replace(line, script))).passed is passed
+    assert run_once(failsim.loads(LATE.replace(line, script))).passed is passed

@@ -9,6 +9,7 @@ import failsim
 from failsim.scripts.runbook import owners
 from tests.support.builder import Draft, nodes
 from tests.support.runbook_command import ADD, CLUSTER, KEY, SET, folder, runbook  # noqa: F401 - the fixture
+from tests.support.runs import run_once
 
 EDIT = SET.format(8080)
 ON_THE_OWNER = f"Invoke-Command (Get-ClusterGroup 'Print Group').OwnerNode.Name {{ {EDIT} }}"
@@ -16,7 +17,7 @@ GUARD = "if ((Get-ClusterGroup 'Print Group').OwnerNode.Name -ne $env:COMPUTERNA
 
 
 def passed(file, text, cluster=CLUSTER):
-    return failsim.run(failsim.runbook(file, cluster.load(), text=text, any_owner=True)).passed
+    return run_once(failsim.runbook(file, cluster.load(), text=text, any_owner=True)).passed
 
 
 def conditions(text, cluster=CLUSTER, file="a.ps1"):
@@ -44,7 +45,7 @@ def test_the_page_has_the_condition_and_no_correction_for_the_other_owner():
 def test_the_failing_owner_can_be_replayed_and_written():
     document = json.loads(runbook("a.ps1", EDIT, "--any-owner", "--json", "--scenario", "out.yaml").stdout)
     assert "with Print Group on NODE2" in document["scenario"]
-    assert failsim.replay(document["replay"]).passed is failsim.run(failsim.load("out.yaml")).passed is False
+    assert failsim.replay(document["replay"]).passed is run_once(failsim.load("out.yaml")).passed is False
 
 
 GUARDED = {
@@ -68,7 +69,7 @@ def test_with_the_guard_it_passes_with_any_owner_and_still_makes_its_change(file
     (condition,) = conditions(text, cluster, file)
     guarded = f"{condition.guard}\n{text}"
     assert (passed(file, text, cluster), passed(file, guarded, cluster)) == (False, True)
-    assert failsim.run(failsim.runbook(file, cluster.load(), text=guarded)).writes
+    assert run_once(failsim.runbook(file, cluster.load(), text=guarded)).writes
 
 
 def test_a_loss_in_a_rare_timing_does_not_hide_a_failing_owner():
@@ -84,7 +85,7 @@ def test_a_loss_in_a_rare_timing_does_not_hide_a_failing_owner():
     restart = f"{resource} /offline /wait", f"{resource} /online /wait"
     text = "\n".join((ADD.format(8080), *restart, "if errorlevel 1 (", *rollback, ")"))
 
-    assert failsim.run(failsim.runbook("a.cmd", CLUSTER.load(), text=text)).passed
+    assert run_once(failsim.runbook("a.cmd", CLUSTER.load(), text=text)).passed
     assert failsim.check_procedure("a.cmd", CLUSTER.load(), text=text).passed is False
     assert passed("a.cmd", text) is False
 

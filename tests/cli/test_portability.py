@@ -23,6 +23,7 @@ from failsim.scripts.report.formats.paths import to_repository_path
 from failsim.syntax.quoting import quote_argument
 from tests.support.command_line import EDIT
 from tests.support.project_files import CLUSTER, LOST, create
+from tests.support.runs import run_once
 
 LF = Path(EDIT).read_bytes().replace(b"\r\n", b"\n")
 CRLF = LF.replace(b"\n", b"\r\n")
@@ -52,7 +53,7 @@ def token_of(data):
 def test_token_ignores_line_endings_and_has_forward_slashes():
     assert token_of(LF) == token_of(CRLF) == token_of(MIXED)
     assert decode_token(token_of(LF)).file == "drills/a.yaml"
-    assert api.run(loads(LF)).replay == api.run(loads(CRLF)).replay
+    assert run_once(loads(LF)).replay == run_once(loads(CRLF)).replay
 
 
 @pytest.mark.parametrize(

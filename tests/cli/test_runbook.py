@@ -16,6 +16,7 @@ from failsim.cli import main
 from failsim.scripts.report.runbook_result import RunbookContext, show_result
 from failsim.scripts.runbook.result import to_checked_timings
 from tests.library import ROOT, RUNBOOKS, build_scenario, scenario
+from tests.support.runs import run_once
 
 CLUSTER = str(ROOT / "scenarios" / "offline-edit.yaml")
 TIDY = str(ROOT / "scenarios" / "tidy-change.txt")
@@ -62,9 +63,9 @@ def test_surviving_edit_exits_0_in_every_schedule(capsys: pytest.CaptureFixture[
 
 def test_applying_the_advice_fixes_the_procedure(tmp_path: Path) -> None:
     lines = Path(TIDY).read_text(encoding="utf-8").splitlines()
-    lost = failsim.run(failsim.runbook(TIDY, scenario("offline-edit")))
+    lost = run_once(failsim.runbook(TIDY, scenario("offline-edit")))
     lines[6:7] = lost.writes["line 7"].advice
-    assert failsim.run(failsim.runbook("cured.txt", scenario("offline-edit"), text="\n".join(lines))).passed
+    assert run_once(failsim.runbook("cured.txt", scenario("offline-edit"), text="\n".join(lines))).passed
 
 
 @pytest.mark.parametrize("every", [(), ("--check",)])
@@ -101,8 +102,8 @@ def test_procedure_converts_to_a_scenario_for_other_commands(
         found = failsim.loads(file.read_bytes())
         typed = failsim.runbook(TIDY, scenario("offline-edit"), pace=window)
         for seed in (None, 3):
-            run = failsim.run(typed, seed=seed, profile=profile)
-            assert failsim.run(found, seed=seed).history == run.history
+            run = run_once(typed, seed=seed, profile=profile)
+            assert run_once(found, seed=seed).history == run.history
             assert failsim.replay(run.replay).history == run.history
 
 
@@ -138,7 +139,7 @@ def test_script_gives_the_same_result_as_a_scenario_and_in_a_check(
     for pace in ((), ("--pace", "5s-10min")):
         status, out, _ = called(capsys, str(file), *ONLINE, *pace, "--scenario", str(made), "--json")
         writes = json.loads(out)["writes"]
-        again = failsim.run(failsim.load(str(made)))
+        again = run_once(failsim.load(str(made)))
         assert writes
         assert (again.to_json()["writes"], again.passed) == (writes, status == 0)
     checked, out, err = called(capsys, str(file), *ONLINE, "--check", "--at-most", "50")
@@ -163,7 +164,7 @@ def test_procedure_without_writes_is_not_reported_as_safe(capsys: pytest.Capture
 
 def test_a_later_line_may_replace_an_earlier_one() -> None:
     text = "\n".join(f"reg add {SPOOLER} /v Port /t REG_DWORD /d {port} /f" for port in (81, 82))
-    run = failsim.run(failsim.runbook("x.txt", scenario("offline-edit"), text=text))
+    run = run_once(failsim.runbook("x.txt", scenario("offline-edit"), text=text))
     assert (run.writes["line 1"].fate, run.writes["line 2"].fate) == (failsim.Fate.SUPERSEDED, failsim.Fate.KEPT)
     assert run.passed
 
@@ -174,7 +175,7 @@ def test_output_fits_the_terminal(path: Path, width: int) -> None:
     out = io.StringIO()
     found = build_scenario(path)
     context = RunbookContext(file="FILE", timeline=True)
-    verdict = failsim.run(found)
+    verdict = run_once(found)
     show_result(to_checked_timings(verdict), {}, verdict, context, Console(file=out, width=width, highlight=False))
     for line in out.getvalue().splitlines()[:-1]:  # findings, commands and the last line are never wrapped
         assert len(line) <= width or re.match("      |FILE:|  Hint: ", line) or " " not in line.strip(), line

@@ -5,8 +5,8 @@ from pathlib import Path
 import pytest
 
 import failsim
-from failsim.gate.scenario_tests import RunSettings, judge_scenario
 from failsim.judge.failures.stored_failures import name_failure
+from failsim.routes.tests import RunSettings, judge_scenario
 from tests.laws.realistic.new_suites import create_suite
 
 CLUSTER = """cluster:

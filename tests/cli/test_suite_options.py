@@ -12,8 +12,8 @@ import pytest
 
 from failsim import ScenarioError, api
 from failsim.gate import suite
-from failsim.gate.scenario_tests import RunSettings
 from failsim.limits import memory_limit
+from failsim.routes.tests import RunSettings
 from tests.support.command_line import called
 
 SCENARIO = """\

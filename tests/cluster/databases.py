@@ -13,6 +13,7 @@ from failsim.history import events
 from failsim.history.events import AnyEvent
 from failsim.history.fates import Fate
 from failsim.scenario.model import Scenario
+from tests.support.runs import run_once
 
 
 class Story(msgspec.Struct, frozen=True):
@@ -88,7 +89,7 @@ def fates(scenario: Scenario) -> tuple[str, ...]:
     """The fate of every write of the run, with its cause."""
     return tuple(
         f"{each.fate}{f' by {each.cause}' if each.fate in (Fate.LOST, Fate.STRANDED) else ''}"
-        for each in failsim.run(scenario).writes
+        for each in run_once(scenario).writes
     )
 
 

@@ -5,6 +5,7 @@ from __future__ import annotations
 import failsim
 from failsim.history import events
 from failsim.judge.verdict import Verdict
+from tests.support.runs import run_once
 
 CLUSTER = r"""scenario: As documented
 cluster:
@@ -29,7 +30,7 @@ steps:
 
 def run(*steps: str, release: str = "2016", seed: int | None = None) -> Verdict:
     text = CLUSTER.replace("RELEASE", release) + "".join(f"  - {{{step}}}\n" for step in steps)
-    return failsim.run(failsim.loads(text), seed=seed)
+    return run_once(failsim.loads(text), seed=seed)
 
 
 def errors(verdict: Verdict) -> list[str]:
@@ -105,7 +106,7 @@ def test_nt4_runs_a_service_on_two_nodes_until_the_loser_withdraws() -> None:
     )
     found = {}
     for release in ("NT 4.0", "2000"):
-        verdict = failsim.run(failsim.loads(text.replace("RELEASE", release)))
+        verdict = run_once(failsim.loads(text.replace("RELEASE", release)))
         online = [each.at for each in verdict.history if isinstance(each, events.ProcessStarted) and each.node == "A"]
         ended = [each.at for each in verdict.history if isinstance(each, events.ProcessEnded) and each.node == "B"]
         fates = [str(write.fate) for node in "AB" for write in verdict.writes[f"on {node}"]]

@@ -2,9 +2,9 @@
 
 import pytest
 
-import failsim
 from failsim.history import events
 from failsim.scenario.loader import loads
+from tests.support.runs import run_once
 
 KEY = r"HKLM\SOFTWARE\App"
 EDIT = f"reg add {KEY} /v Port /t REG_DWORD /d 2 /f"
@@ -21,7 +21,7 @@ registry: {{all: {{{KEY}: {{Port: 1}}}}}}
 steps: [{", ".join("{" + step + "}" for step in steps)}]
 expect: {{{expect}}}
 """
-    return failsim.run(loads(text))
+    return run_once(loads(text))
 
 
 def results(verdict):
@@ -112,7 +112,7 @@ cluster:
     H: {properties: {AntiAffinityClassNames: x}, resources: {B: {state: Offline}}}
 steps: [do: Start-ClusterGroup H]
 """
-    assert errors(failsim.run(loads(text))) == "NODE_CANT_HOST_RESOURCE"
+    assert errors(run_once(loads(text))) == "NODE_CANT_HOST_RESOURCE"
 
 
 @pytest.mark.parametrize("command", ["(Get-Cluster).Name", "cluster /list", "cluster /version", "Get-ClusterQuorum"])

@@ -2,11 +2,11 @@
 
 import pytest
 
-import failsim
 from failsim.api import as_scenario
 from failsim.explore.check import check
 from failsim.history.events import EventLog
 from failsim.report.console.story import reword_events
+from tests.support.runs import run_once
 
 UNPLUG = {"at": "10s", "fault": "unplug", "node": "A"}
 ADAPTER = UNPLUG | {"fault": "unavailable", "network": "LAN"}
@@ -24,7 +24,7 @@ def scenario(*steps, nodes="AB", **more):
 @pytest.mark.parametrize("fault", [UNPLUG, ADAPTER], ids=["unplug", "adapter"])
 @pytest.mark.parametrize(("lasts", "seconds"), [("12s", 15), ("19s", 22), ("5min", 30)])
 def test_a_failover_waits_until_the_owner_is_reconnected_or_removed(fault, lasts, seconds):
-    (outage,) = failsim.run(scenario(fault | {"for": lasts})).availability.roles["R"].outages
+    (outage,) = run_once(scenario(fault | {"for": lasts})).availability.roles["R"].outages
     assert outage.length == seconds * 1_000_000
     assert "restart limit reached (RestartThreshold 1), then " in outage.reason
     assert outage.reason.endswith("failed over to B")
@@ -33,13 +33,13 @@ def test_a_failover_waits_until_the_owner_is_reconnected_or_removed(fault, lasts
 @pytest.mark.parametrize("fault", [UNPLUG, ADAPTER, CRASH], ids=["unplug", "adapter", "crash"])
 def test_a_cut_off_owner_uses_up_no_failovers(fault):
     later = {"at": "5min", "fault": "unavailable", "resource": "S", "node": "B"}
-    run = failsim.run(scenario(fault | {"for": "2min"}, later, nodes="ABC"))
+    run = run_once(scenario(fault | {"for": "2min"}, later, nodes="ABC"))
     assert run.passed
     assert 1254 not in [event.event_id for event in run.history if isinstance(event, EventLog)]
 
 
 def test_the_role_is_left_failed_once_the_standby_is_removed():
-    run = failsim.run(scenario(UNPLUG | {"node": "B"}, UNPLUG | {"fault": "unavailable", "resource": "S"}))
+    run = run_once(scenario(UNPLUG | {"node": "B"}, UNPLUG | {"fault": "unavailable", "resource": "S"}))
     (outage,) = run.availability.roles["R"].outages
     assert outage.end is None
     assert "no other possible owner is up" in outage.reason
@@ -54,5 +54,5 @@ def test_a_short_interruption_is_survived_in_every_timing(options):
 
 
 def test_the_timeline_has_one_row_for_an_unreachable_role():
-    rows = reword_events(failsim.run(scenario(UNPLUG)).reading).values()
+    rows = reword_events(run_once(scenario(UNPLUG)).reading).values()
     assert [row.text for row in rows if row and "reach" in row.text] == ["R is unreachable: node A is unplugged"]

@@ -12,6 +12,7 @@ from failsim.history.jsonl import from_lines, to_lines
 from failsim.registry import Value
 from failsim.simulated.run import run
 from tests.cluster.databases import PORT, STORIES, describe_history, fates
+from tests.support.runs import run_once
 
 
 @pytest.mark.parametrize("name", STORIES)
@@ -26,7 +27,7 @@ def test_database_story_produces_expected_events(name: str) -> None:
 
 @pytest.mark.slow
 def test_start_from_outdated_database_is_explained() -> None:
-    (write,) = failsim.run(STORIES["outdated start"].scenario()).writes
+    (write,) = run_once(STORIES["outdated start"].scenario()).writes
     assert write.why[1:] == (
         "The cluster updated its database on N1 and N2, but quorum logging was off.",
         "At 20 s, the Cluster service on N1 stopped before the change was saved to the quorum disk.",
@@ -35,7 +36,7 @@ def test_start_from_outdated_database_is_explained() -> None:
     )
     _, *restart = write.advice  # a cluster service that is stopped saves the database
     assert restart == ["cluster node N1 /stop /wait", "cluster node N1 /start /wait"]
-    (write,) = failsim.run(STORIES["log damaged"].scenario()).writes
+    (write,) = run_once(STORIES["log damaged"].scenario()).writes
     assert write.why[1:3] == (
         "The cluster updated its database on N1 and recorded the change in the quorum log.",
         "At 50 s, quolog.log on the quorum disk, which contained the change, was damaged.",
@@ -53,7 +54,7 @@ def test_start_from_outdated_database_is_explained() -> None:
     }.items(),
 )
 def test_explanation_traces_a_database_change(name: str, message: str) -> None:
-    (write,) = failsim.run(STORIES[name].scenario()).writes
+    (write,) = run_once(STORIES[name].scenario()).writes
     assert message in write.why
 
 
@@ -71,7 +72,7 @@ def test_property_takes_its_value_from_the_loaded_database() -> None:
 
 def test_loading_an_old_database_restores_a_deleted_resource() -> None:
     """It is Offline, in its group, and takes what is written for it (fact 88)."""
-    verdict = failsim.run(STORIES["resource comes back"].scenario())
+    verdict = run_once(STORIES["resource comes back"].scenario())
     kinds = (events.ResourceDeleted, events.ResourceCreated)
     assert [type(each) for each in verdict.history if isinstance(each, kinds)] == list(kinds)
     assert verdict.resources["R"]["state"] == "Offline"
@@ -87,11 +88,11 @@ def test_rejected_update_fails_its_command() -> None:
 
 def test_advice_for_reg_exe_database_edit_uses_a_cluster_command() -> None:
     """The advice runs, and prevents the loss (KB 174070: cluster registry functions)."""
-    guid = failsim.run(STORIES["everybody"].scenario()).begin.resources["R"].guid
+    guid = run_once(STORIES["everybody"].scenario()).begin.resources["R"].guid
     key = f"HKLM\\Cluster\\Resources\\{guid}\\Parameters"
     story = STORIES["by reg.exe"]
     typed = story.steps[0].replace("HKLM\\Cluster\\Contoso", key)
-    (write,) = failsim.run(msgspec.structs.replace(story, steps=(typed, *story.steps[1:])).scenario()).writes
+    (write,) = run_once(msgspec.structs.replace(story, steps=(typed, *story.steps[1:])).scenario()).writes
     assert write.fate is failsim.Fate.LOST
     (command,) = write.advice
     assert command == 'cluster resource "R" /privproperties "Port=1"'

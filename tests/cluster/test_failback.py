@@ -2,7 +2,7 @@
 
 import pytest
 
-import failsim
+from tests.support.runs import run_once
 
 
 @pytest.mark.parametrize(("owner", "returning", "expected"), [("A", "B", "A"), ("B", "A", "A"), ("B", "C", "B")])
@@ -10,4 +10,4 @@ def test_failback_follows_the_order_of_preferred_owners(owner, returning, expect
     role = {"owner": owner, "preferred_owners": list("ABC"), "properties": {"AutoFailbackType": 1}}
     cluster = {"nodes": list("ABC"), "groups": {"Web": role | {"resources": {"Web": {}}}}}
     steps = [{"at": "10s", "fault": "crash", "node": returning, "for": "2min"}]
-    assert failsim.run({"cluster": cluster, "steps": steps, "until": "20min"}).resources["Web"]["node"] == expected
+    assert run_once({"cluster": cluster, "steps": steps, "until": "20min"}).resources["Web"]["node"] == expected

@@ -7,6 +7,7 @@ import failsim
 from failsim import api
 from failsim.cli import main
 from failsim.history import events
+from tests.support.runs import run_once
 
 KEY = r"HKLM\SYSTEM\CurrentControlSet\Services\ClusSvc"
 THREE = "nodes: [N1, N2, N3], quorum: {model: NodeMajority}"
@@ -47,7 +48,7 @@ STARTS = [
 @pytest.mark.parametrize("steps", [REBOOT, BOOT])
 @pytest.mark.parametrize(("start", "expected"), [(2, "Up"), (3, "Down"), (4, "Down")])
 def test_only_an_automatic_service_starts_at_boot(steps, start, expected):
-    verdict = api.run(load([*steps, state(expected)], start=start))
+    verdict = run_once(load([*steps, state(expected)], start=start))
     assert verdict.passed
     assert ("cluster-service-disabled" in codes(verdict)) == (5 in logged(verdict)) == (start != 2)
 
@@ -55,22 +56,22 @@ def test_only_an_automatic_service_starts_at_boot(steps, start, expected):
 @pytest.mark.parametrize("step", STARTS)
 @pytest.mark.parametrize(("start", "expected"), [(3, "Up"), (4, "Down")])
 def test_a_command_starts_a_manual_service_but_not_a_disabled_one(step, start, expected):
-    assert api.run(load([STOP, step, state(expected)], start=start)).passed
+    assert run_once(load([STOP, step, state(expected)], start=start)).passed
 
 
 def test_a_disabled_service_does_not_restart_by_itself():
     steps = ["{fault: partition, between: [[N1, N2], [N3]], for: 2min}", "{wait: 10min}"]
-    assert api.run(load([*steps, state("Up")], start=3)).passed
-    assert api.run(load([*steps, state("Down")], start=4)).passed
+    assert run_once(load([*steps, state("Up")], start=3)).passed
+    assert run_once(load([*steps, state("Down")], start=4)).passed
 
 
 def test_an_evicted_node_may_keep_a_disabled_service():
-    verdict = api.run(load(["{on: N1, do: Remove-ClusterNode N3 -Force}", "{wait: 1min}"], start=4))
+    verdict = run_once(load(["{on: N1, do: Remove-ClusterNode N3 -Force}", "{wait: 1min}"], start=4))
     assert "cluster-service-disabled" not in codes(verdict)
 
 
 def test_a_cure_keeps_no_warning():
-    verdict = api.run(load([*REBOOT, "{on: N3, do: sc config clussvc start= auto}", STARTS[0], state("Up")], start=4))
+    verdict = run_once(load([*REBOOT, "{on: N3, do: sc config clussvc start= auto}", STARTS[0], state("Up")], start=4))
     assert verdict.passed
     assert not codes(verdict) & {"cluster-service-disabled", "ignored-setting", "rejected"}
 
@@ -82,7 +83,7 @@ def test_a_cure_keeps_no_warning():
 )
 def test_a_node_that_is_cut_off_stays_joining_until_the_repair(step, nodes, others, numbers):
     cut = f"{{fault: partition, between: [[{others}], [N3]]}}"
-    verdict = api.run(load([STOP, cut, step, state("Joining"), "{fault: heal}", "{wait: 1s}", state("Up")], nodes))
+    verdict = run_once(load([STOP, cut, step, state("Joining"), "{fault: heal}", "{wait: 1s}", state("Up")], nodes))
     assert verdict.passed
     # Only Start-ClusterNode fails. The commands that only start the service do not wait for the timeout.
     assert logged(verdict) == (numbers[:-1] if step in STARTS[1:3] else numbers)
@@ -96,7 +97,7 @@ CUT = "{fault: partition, between: [[N1, N2], [N3]]}"
 @pytest.mark.parametrize("step", [*STARTS[1:], *REBOOT, BOOT[-1]])
 def test_the_advice_for_a_node_that_never_joins_works(step):
     steps = [STOP, CUT, step]
-    for method in api.run, api.check:
+    for method in run_once, api.check:
         [warning] = method(load(steps)).all_warnings
         assert warning.text.endswith("ran without it. If that is intended, set 'accept_warnings: [rejected]'.")
         assert not codes(method(load(steps, more="accept_warnings: [rejected]")))
@@ -107,7 +108,7 @@ def test_the_advice_for_a_node_that_never_joins_works(step):
 def test_forcing_quorum_after_a_boot_has_no_warning(when):
     force = f"{{{when}on: N3, do: Start-ClusterNode N3 -ForceQuorum}}"
     steps = ["{fault: crash, nodes: [N1, N2, N3]}", *BOOT[1:], force, state("Up"), BOOT[0]]
-    for result in api.run(load(steps)), api.check(load(steps)):
+    for result in run_once(load(steps)), api.check(load(steps)):
         assert result.passed
         assert "rejected" not in codes(result)
 
@@ -117,14 +118,14 @@ def test_forcing_quorum_after_a_boot_has_no_warning(when):
 @pytest.mark.parametrize(("timing", "expected"), [("", "Joining"), ("1min", "Joining"), ("24h", "Up")])
 def test_starting_the_service_succeeds_without_a_join(step, timing, expected):
     nodes = THREE + (timing and f", timing: {{join_timeout: {timing}}}")
-    verdict = api.run(load([STOP, CUT.replace("}", ", for: 2min}"), step, state(expected)], nodes))
+    verdict = run_once(load([STOP, CUT.replace("}", ", for: 2min}"), step, state(expected)], nodes))
     assert verdict.passed
     assert [each.status for each in verdict.history if isinstance(each, events.Completed)] == [0, 0]
 
 
 def test_nodes_that_are_started_in_turn_form_a_cluster():
     starts = [f"{{on: {node}, do: net start clussvc}}" for node in ("N1", "N2", "N3")]
-    verdict = api.run(load(["{fault: stop-service, nodes: [N1, N2, N3]}", *starts, state("Up")]))
+    verdict = run_once(load(["{fault: stop-service, nodes: [N1, N2, N3]}", *starts, state("Up")]))
     assert verdict.passed
     assert "rejected" not in codes(verdict)
 
@@ -142,15 +143,15 @@ def test_nodes_that_are_started_in_turn_form_a_cluster():
 )
 def test_a_step_gives_up_on_a_node_that_cannot_come_up(steps):
     scenario = load([*steps, "{wait: 1s}"])
-    for result in api.run(scenario), api.check(scenario):
+    for result in run_once(scenario), api.check(scenario):
         assert result.passed
         assert "rejected" in codes(result)
 
 
 def test_a_longer_timeout_keeps_the_step_waiting():
     steps = [STOP, "{fault: partition, between: [[N1], [N3]], for: 10min}", STARTS[-1], state("Up")]
-    assert api.run(load(steps)).passed is False
-    assert api.run(load(steps, THREE + ", timing: {join_timeout: 1h}")).passed
+    assert run_once(load(steps)).passed is False
+    assert run_once(load(steps, THREE + ", timing: {join_timeout: 1h}")).passed
 
 
 @pytest.mark.slow
@@ -290,5 +291,5 @@ DISABLED = f"{GROUP}\nregistry: {{B: {{'{KEY}': {{Start: 4}}}}}}"
 )
 def test_an_instance_needs_its_data_disk(storage, warns):
     text = f"cluster: {{release: 2022, nodes: [A, B], sql_server: {{version: 2022, network_name: SQL, {storage}}}}}\n"
-    assert codes(api.run(failsim.loads(text))) == ({"risky-setting"} if warns else set())
-    assert not codes(api.run(failsim.loads(f"{text}accept_warnings: [risky-setting]")))
+    assert codes(run_once(failsim.loads(text))) == ({"risky-setting"} if warns else set())
+    assert not codes(run_once(failsim.loads(f"{text}accept_warnings: [risky-setting]")))

@@ -10,6 +10,7 @@ import pytest
 import failsim
 from failsim.explore.runs.scenario_codec import pack_scenario, unpack_scenario
 from failsim.history import events
+from tests.support.runs import run_once
 
 SECOND = 1_000_000
 FAIL, HANG, KILL = "fault: fail, resource: App", "fault: hang, resource: App", "fault: stop-service, node: N1"
@@ -24,7 +25,7 @@ def load(*steps, resources="App: {}", cluster="release: 2022"):
 
 
 def run(*steps, **settings):
-    return failsim.run(load(*steps, **settings))
+    return run_once(load(*steps, **settings))
 
 
 def times(result, state, resource="App"):
@@ -226,7 +227,7 @@ def test_every_resource_returns_in_every_timing_after_both_alternatives_fail():
     steps = [f"at: 11s, fault: fail, resource: {name}" for name in ("North", "South")]
     scenario = load(*steps, resources=resources + "Agent: {depends_on: [App]}")
     for seed in range(12):
-        assert {each["state"] for each in failsim.run(scenario, seed=seed).resources.values()} == {"Online"}, seed
+        assert {each["state"] for each in run_once(scenario, seed=seed).resources.values()} == {"Online"}, seed
 
 
 @pytest.mark.parametrize("started", ["Base", "App"])
@@ -254,7 +255,7 @@ def test_dependent_returns_if_both_alternatives_fail_during_its_start():
     steps = [f"at: 11s, fault: fail, resource: {name}" for name in ("North", "South")]
     scenario = load(f"at: 1s, {FAIL}", *steps, resources=resources)
     for seed in range(12):
-        assert {each["state"] for each in failsim.run(scenario, seed=seed).resources.values()} == {"Online"}, seed
+        assert {each["state"] for each in run_once(scenario, seed=seed).resources.values()} == {"Online"}, seed
 
 
 def list_orders(*resources):
@@ -273,7 +274,7 @@ def test_command_starts_the_only_valid_alternative_in_any_order(command):
 def test_role_moves_without_a_stopped_alternative_in_any_order():
     steps = "at: 5s, do: Stop-ClusterResource South", "at: 20s, do: Move-ClusterGroup Role N2"
     for resources in list_orders("North: {}", "South: {}", EITHER):
-        results = [failsim.run(load(*steps, resources=resources), seed=seed) for seed in range(6)]
+        results = [run_once(load(*steps, resources=resources), seed=seed) for seed in range(6)]
         assert {result.resources["South"]["state"] for result in results} == {"Online", "Offline"}
         assert [times(result, "Online") for result in results] == [[24]] * 6, resources
 

@@ -11,6 +11,7 @@ import failsim
 from failsim.cli import main
 from failsim.history import events
 from failsim.judge.tracking.monitor import monitor_history
+from tests.support.runs import run_once
 
 KEY = r"HKLM\SOFTWARE\Fabrikam\Ledger"
 CLUSTER = r"""cluster:
@@ -37,7 +38,7 @@ def load(*steps: str, release: str = "2022", quorum: str = "", more: str = "unti
 
 
 def run(*steps: str, **settings: str) -> failsim.Verdict:
-    verdict = failsim.run(load(*steps, **settings))
+    verdict = run_once(load(*steps, **settings))
     monitor_history(verdict.history)  # the history alone is enough to judge it again
     return verdict
 
@@ -159,7 +160,7 @@ def test_a_split_brain_ends_by_itself_from_2012_r2(release: str, members: tuple[
 def test_the_final_state_does_not_fail_if_only_the_second_cluster_remains() -> None:
     steps = SPLIT, FORCE, "at: 3min, fault: crash, node: W1", "at: 190s, fault: boot, node: W1"
     scenario = load(*steps, more="expect: {resources: {Ledger: {state: Online}}}\n")
-    verdict = failsim.run(scenario)
+    verdict = run_once(scenario)
     assert (verdict.passed, failsim.Verdict(verdict.history).passed, failsim.check(scenario).passed) == (None,) * 3
 
 
@@ -260,7 +261,7 @@ def test_a_service_that_a_step_starts_or_stops_does_not_restart_by_itself() -> N
 def on_nodes(count: int, *steps: dict[str, object], **cluster: object) -> failsim.Verdict:
     nodes = [f"N{number + 1}" for number in range(count)]
     described = {"release": 2022, "nodes": nodes, "groups": {"App": {"resources": {"Svc": {}}}}} | cluster
-    return failsim.run({"cluster": described, "steps": list(steps), "until": "1h"})
+    return run_once({"cluster": described, "steps": list(steps), "until": "1h"})
 
 
 def test_a_frozen_member_does_not_keep_another_node_from_forming_the_cluster() -> None:
@@ -341,7 +342,7 @@ def test_a_resource_that_the_forced_node_cannot_run_is_offline(restart_at):
         {"at": "2min", "on": "W1", "do": "Start-ClusterNode -ForceQuorum"},
     ]
     roles = {"Billing": {"owner": "E1", "resources": {"Ledger": ledger}}}
-    verdict = failsim.run({"cluster": {**cluster, "roles": roles}, "steps": steps, "until": "8min"})
+    verdict = run_once({"cluster": {**cluster, "roles": roles}, "steps": steps, "until": "8min"})
     last = [event for event in verdict.history if isinstance(event, events.ResourceState)][-1]
     assert is_split(verdict)
     assert (last.resource, last.node, last.state) == ("Ledger", "W1", "Offline")

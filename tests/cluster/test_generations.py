@@ -14,6 +14,7 @@ from failsim.simulated.run import run
 from tests import sizes
 from tests.library import FILES, NAMES, scenario
 from tests.reference.timeline import generate, to_yaml, with_policies
+from tests.support.runs import run_once
 
 OTHERWISE = {
     # a virtual machine pauses without its storage only from Server 2016 on
@@ -59,7 +60,7 @@ OTHERWISE = {
 @pytest.mark.parametrize("profile", Profile)
 @pytest.mark.parametrize("name", NAMES)
 def test_the_library_runs_under_both_generations(name: str, profile: Profile) -> None:
-    verdict = failsim.run(scenario(name), profile=profile)
+    verdict = run_once(scenario(name), profile=profile)
     assert verdict.passed is (OTHERWISE.get(name) != profile), verdict.failures
     assert verdict.begin.profile == profile
 
@@ -94,8 +95,8 @@ def logged(verdict: failsim.Verdict) -> list[tuple[int, str]]:
 def test_event_source_name_depends_on_the_generation() -> None:
     """ClusSvc (KB 316772), Microsoft-Windows-FailoverClustering (TechNet cc773517)."""
     found = scenario("open-regedit")
-    assert (1024, "ClusSvc") in logged(failsim.run(found))
-    assert (1024, "Microsoft-Windows-FailoverClustering") in logged(failsim.run(found, profile="wsfc"))
+    assert (1024, "ClusSvc") in logged(run_once(found))
+    assert (1024, "Microsoft-Windows-FailoverClustering") in logged(run_once(found, profile="wsfc"))
 
 
 def owners(verdict: failsim.Verdict) -> list[str | None]:
@@ -106,7 +107,7 @@ def test_fixed_votes_lose_quorum_when_three_of_five_nodes_fail() -> None:
     """2008 R2: two of five votes are no majority; from 2012 on the cluster runs to its last node."""
     found = scenario("node-by-node")
     text = (found.text or "").replace("profile: wsfc", "profile: wsfc\n  release: 2008 R2")
-    fixed, dynamic = failsim.run(failsim.loads(text)), failsim.run(found)
+    fixed, dynamic = run_once(failsim.loads(text)), run_once(found)
     assert [number for number, _ in logged(fixed) if number != 1135] == [1177, 1177]
     assert fixed.resources["Spooler"]["state"] == "Offline"
     assert dynamic.resources["Spooler"] == {"state": "Online", "node": "NODE5"}
@@ -133,7 +134,7 @@ expect:
 @pytest.mark.parametrize(("release", "state"), [("2012 R2", "Online"), ("2008 R2", "Offline")])
 def test_a_node_that_leaves_in_order_hands_its_vote_over(release: str, state: str) -> None:
     """Of three votes one is left: it is all of them with dynamic quorum, and a third without."""
-    verdict = failsim.run(failsim.loads(LEAVING.replace("RELEASE", release).replace("STATE", state)))
+    verdict = run_once(failsim.loads(LEAVING.replace("RELEASE", release).replace("STATE", state)))
     assert verdict.passed, verdict.failures
 
 
@@ -155,7 +156,7 @@ expect:
 @pytest.mark.parametrize(("first", "owner"), [("", "NODE1"), ("- {at: 29s, fault: freeze, node: NODE1}", "NODE4")])
 def test_the_half_that_holds_the_witness_goes_on(first: str, owner: str) -> None:
     """The other one registers, and is thrown out by the holder, unless that stands still: then it preempts."""
-    verdict = failsim.run(failsim.loads(SPLIT.replace("FIRST", first).replace("OWNER", owner)))
+    verdict = run_once(failsim.loads(SPLIT.replace("FIRST", first).replace("OWNER", owner)))
     assert verdict.passed, verdict.failures
     acted = [event.action for event in verdict.history if isinstance(event, events.Reservation)]
     both = ["registered", "registered"]  # each of the other half, so that it does not matter which of them lives
@@ -166,7 +167,7 @@ def test_a_half_without_a_witness_is_none() -> None:
     """The disk is gone as well: two of four nodes, and of five votes two. Everything stops rather than run twice."""
     text = SPLIT.replace("FIRST", "- {at: 10s, fault: quorum-offline}").replace("OWNER", "NODE1")
     quorum = "  quorum: {dynamic: false}\n"
-    verdict = failsim.run(failsim.loads(text.replace("  groups:", f"{quorum}  groups:")))
+    verdict = run_once(failsim.loads(text.replace("  groups:", f"{quorum}  groups:")))
     assert verdict.resources["Service"]["state"] == "Offline"
     assert [number for number, _ in logged(verdict)].count(1177) == 4
 
@@ -187,14 +188,14 @@ until: 3min
 
 def test_a_last_node_that_loses_its_share_stops() -> None:
     """Its vote alone is one of three: "the cluster will not continue running" (askcore 2016-03-21)."""
-    verdict = failsim.run(failsim.loads(LAST))
+    verdict = run_once(failsim.loads(LAST))
     assert verdict.resources["Service"]["state"] == "Offline"
     assert [number for number, _ in logged(verdict)] == [1135, 1069, 1177]
 
 
 def test_a_node_without_a_majority_waits_until_the_others_have_started() -> None:
     """Start-ClusterNode's page: it "will wait for other nodes to join"."""
-    history = failsim.run(scenario("share-gone")).history
+    history = run_once(scenario("share-gone")).history
     states = [(event.at // 1_000_000, event.state) for event in history if isinstance(event, events.NodeState)]
     assert [each for each in states if each[0] > 65] == [(120, "Joining"), (240, "Joining"), (245, "Up"), (245, "Up")]
 
@@ -205,7 +206,7 @@ def test_returning_node_forms_cluster_from_disk_witness_database() -> None:
     text = (found.text or "").replace(
         "model: NodeAndFileShareMajority, witness: '\\\\FILES\\Witness'", "model: NodeAndDiskMajority"
     )
-    verdict = failsim.run(failsim.loads(text))
+    verdict = run_once(failsim.loads(text))
     assert 1561 not in [number for number, _ in logged(verdict)]
     assert verdict.resources["Spooler"] == {"state": "Online", "node": "NODE2"}
     assert verdict.writes["edit"].fate is failsim.Fate.KEPT
@@ -228,9 +229,9 @@ until: 3min
 
 def test_disk_only_quorum_needs_one_node_and_the_disk() -> None:
     """ "Causes the cluster quorum to be set to disk only type ... a single point of failure" (Set-ClusterQuorum)."""
-    before = failsim.run(failsim.loads(DISK_ONLY.replace("  - {at: 60s, fault: quorum-offline}\n", "")))
+    before = run_once(failsim.loads(DISK_ONLY.replace("  - {at: 60s, fault: quorum-offline}\n", "")))
     assert before.resources["Service"] == {"state": "Online", "node": "NODE3"}
-    after = failsim.run(failsim.loads(DISK_ONLY))
+    after = run_once(failsim.loads(DISK_ONLY))
     assert after.resources["Service"]["state"] == "Offline"
     assert [number for number, _ in logged(after)] == [1135, 1135, 1069, 1177]
 
@@ -251,7 +252,7 @@ until: 3min
 
 def test_a_node_that_is_refused_the_witness_does_not_form_a_second_cluster() -> None:
     """Event 1573: "failed to form a cluster. This was because the witness was not accessible" (TechNet cc773517)."""
-    verdict = failsim.run(failsim.loads(HELD))
+    verdict = run_once(failsim.loads(HELD))
     assert [number for number, _ in logged(verdict)] == [1135, 1653, 1573]
     assert verdict.resources["Service"] == {"state": "Online", "node": "NODE1"}
 
@@ -270,7 +271,7 @@ until: 30min
 
 def test_failed_witness_votes_again_after_15_minutes() -> None:
     """MSDN witnessrestartinterval: 15 minutes; until then the fourth node's vote goes (tie breaker)."""
-    history = failsim.run(failsim.loads(WITNESS_BACK)).history
+    history = run_once(failsim.loads(WITNESS_BACK)).history
     votes = [
         (event.at // 1_000_000, len(event.nodes), event.witness) for event in history if isinstance(event, events.Votes)
     ]
@@ -291,13 +292,13 @@ def test_vote_of_a_witness_before_its_retry_is_a_stated_assumption(outage: str, 
         "  quorum: {model: NodeAndFileShareMajority, witness: '\\\\FS\\W'}\n"
         f"steps: [{outage}, {{at: 12min, fault: crash, node: B}}]\nexpect: {{quorum: kept}}"
     )
-    result = failsim.run(loaded)
+    result = run_once(loaded)
     assert result.passed is is_noted
     assert any("a failed witness" in note.brief for note in result.scenario_notes) is is_noted
 
 
 def test_history_shows_the_retry_of_a_witness() -> None:
-    history = failsim.run(failsim.loads(WITNESS_BACK)).history
+    history = run_once(failsim.loads(WITNESS_BACK)).history
     assert [event.at // 1_000_000 for event in history if isinstance(event, events.WitnessRestarted)] == [915]
 
 
@@ -316,12 +317,12 @@ until: 3min
 
 def test_a_minority_changes_nothing_that_the_cluster_keeps() -> None:
     """It cannot expel the majority for not applying its update: it is itself the one that is out (fact 87)."""
-    verdict = failsim.run(failsim.loads(MINORITY))
+    verdict = run_once(failsim.loads(MINORITY))
     assert verdict.writes["edit"].fate is failsim.Fate.REJECTED
     assert verdict.resources["Service"]["state"] == "Online"
     assert verdict.resources["Service"]["node"] in ("NODE2", "NODE3")
 
     # The same holds for the last of three nodes, before it notices that the others have crashed.
     partition = "partition, between: [[NODE1], [NODE2, NODE3]]"
-    verdict = failsim.run(failsim.loads(MINORITY.replace(partition, "crash, node: [NODE2, NODE3]")))
+    verdict = run_once(failsim.loads(MINORITY.replace(partition, "crash, node: [NODE2, NODE3]")))
     assert verdict.writes["edit"].fate is failsim.Fate.REJECTED

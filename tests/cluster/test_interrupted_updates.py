@@ -6,6 +6,7 @@ import failsim
 from failsim.history import events
 from tests.driver.small_cluster import errors, fates, moves, run, select, state, times
 from tests.support.builder import do, fault
+from tests.support.runs import run_once
 
 SET = "cluster res Web /priv Color=red"
 SLOW = {"global_update": "1s"}
@@ -135,7 +136,7 @@ def test_the_nodes_join_again_unless_they_were_evicted(command, membership):
           - {{at: 3min, fault: start-service, node: N2}}
           - {{at: 4min, fault: start-service, node: N1}}
     """)
-    result = failsim.run(scenario)
+    result = run_once(scenario)
     assert result.monitor.members == {"N1": "Up", "N2": "Up", "N3": membership}
     assert result.resources["R"]["state"] == "Online"
     assert {write.fate for write in result.writes} == {"kept"}  # recovered from the quorum log

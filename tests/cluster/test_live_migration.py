@@ -4,6 +4,7 @@ import pytest
 
 import failsim
 from failsim.history import events, jsonl
+from tests.support.runs import run_once
 
 SECOND = 1_000_000
 DRAIN = {"do": "Suspend-ClusterNode A -Drain -Wait"}
@@ -32,19 +33,19 @@ def scenario(*steps, role=None, machine=None, expect=None, **cluster):
 
 def outcome(*steps, **settings):
     """Return the machine's last node, and whether it was interrupted."""
-    run = failsim.run(scenario(*steps, **settings))
+    run = run_once(scenario(*steps, **settings))
     role = run.availability.roles["VM"]
     assert role.online
     return run.resources["Machine"]["node"], bool(role.outages)
 
 
 def list_errors(*steps, **settings):
-    history = failsim.run(scenario(*steps, **settings)).history
+    history = run_once(scenario(*steps, **settings)).history
     return [each.error.name for each in history if isinstance(each, events.Command | events.Completed) and each.error]
 
 
 def read_notes(*steps, **settings):
-    return " ".join(note.text for note in failsim.run(scenario(*steps, **settings)).scenario_notes)
+    return " ".join(note.text for note in run_once(scenario(*steps, **settings)).scenario_notes)
 
 
 @pytest.mark.parametrize(
@@ -71,7 +72,7 @@ def test_an_unusable_setting_gets_a_warning(parameter):
 
 
 def test_a_drain_waits_for_the_migration():
-    history = failsim.run(scenario(DRAIN, timing={"live_migration": "42s"})).history
+    history = run_once(scenario(DRAIN, timing={"live_migration": "42s"})).history
     (moved,) = (each for each in history if isinstance(each, events.GroupOwner))
     (completed,) = (each for each in history if isinstance(each, events.Completed))
     assert (moved.live, moved.at, completed.at, completed.error) == (True, 42 * SECOND, 42 * SECOND, None)
@@ -152,7 +153,7 @@ def test_assumptions_are_shown_where_they_matter():
 
     hasty = {"do": "Suspend-ClusterNode A -Drain"}, {"at": "1min", "fault": "crash", "node": "A"}
     settings = {"expect": {"max_downtime": "0s"}}
-    [warning] = failsim.run(scenario(*hasty, **settings)).all_warnings
+    [warning] = run_once(scenario(*hasty, **settings)).all_warnings
     assert "each live migration completes within" in warning.text
 
 
@@ -162,7 +163,7 @@ def test_a_failed_migration_fails_its_command():
 
 @pytest.mark.parametrize("fault", ["crash", "freeze"])
 def test_a_lost_source_takes_the_machine_with_it(fault):
-    run = failsim.run(scenario(START, {"at": "3s", "fault": fault, "node": "A"}))
+    run = run_once(scenario(START, {"at": "3s", "fault": fault, "node": "A"}))
     role = run.availability.roles["VM"]
     assert role.online
     assert role.downtime > 240 * SECOND
@@ -187,7 +188,7 @@ def test_a_machine_that_cannot_stay_is_stopped_and_moved(step):
 
 
 def test_a_role_with_checkpoints_has_to_stop():
-    run = failsim.run(
+    run = run_once(
         scenario(DRAIN, machine={"checkpoints": [r"SOFTWARE\App"]}) | {"registry": {"all": {r"HKLM\SOFTWARE\App": {}}}}
     )
     assert run.availability.roles["VM"].outages
@@ -195,7 +196,7 @@ def test_a_role_with_checkpoints_has_to_stop():
 
 
 def test_a_protected_network_moves_the_machine():
-    run = failsim.run(scenario(unplug("A"), unplug("B")))
+    run = run_once(scenario(unplug("A"), unplug("B")))
     assert (run.resources["Machine"]["node"], run.availability.roles["VM"].downtime) == ("C", 70 * SECOND)
     assert outcome(unplug("A", **{"for": "20s"})) == ("A", True)
 
@@ -208,7 +209,7 @@ def test_a_disconnected_machine_waits_for_a_connected_host():
 
 @pytest.mark.parametrize("settings", [{"release": 2012}, {"machine": {"parameters": {"NotMonitoredInCluster": True}}}])
 def test_an_unprotected_machine_stays(settings):
-    run = failsim.run(scenario(unplug("A"), **settings))
+    run = run_once(scenario(unplug("A"), **settings))
     assert (run.resources["Machine"]["node"], run.availability.roles["VM"].online) == ("A", False)
 
 
@@ -240,7 +241,7 @@ def test_a_migration_prefers_a_connected_host(step, role):
     [([unplug("B"), unplug("C")], {}), ([unplug("B")], {"parameters": {"NotMonitoredInCluster": True}})],
 )
 def test_a_drain_uses_a_disconnected_host_without_another_or_without_protection(steps, machine):
-    run = failsim.run(scenario(*steps, {"at": "20s", **DRAIN}, machine=machine) | {"until": "40s"})
+    run = run_once(scenario(*steps, {"at": "20s", **DRAIN}, machine=machine) | {"until": "40s"})
     assert run.resources["Machine"]["node"] == "B"
 
 
@@ -251,6 +252,6 @@ def test_a_script_selects_the_machines_by_their_group_type(condition):
     text = f"Get-ClusterGroup | Where-Object {condition} | Move-ClusterVirtualMachineRole -Node B"
     story = scenario({"script": text, "shell": "powershell", "on": "C"})
     story["cluster"]["groups"] |= {"CSV1": {"type": "Cluster Shared Volume"}, "Web": {"service": "Web"}}
-    run = failsim.run(story)
+    run = run_once(story)
     assert run.passed
     assert [run.resources[name]["node"] for name in ("Machine", "CSV1", "Web")] == ["B", "A", "A"]

@@ -6,6 +6,7 @@ import failsim
 from failsim.history import events
 from tests.driver.small_cluster import build, run, select, times
 from tests.support.builder import do, fault
+from tests.support.runs import run_once
 
 
 @pytest.mark.quick(one_in=7)
@@ -16,7 +17,7 @@ def test_a_node_is_removed_at_the_threshold(release, nodes, lasts, removes):
     scenario = build(
         fault("network-loss", at="1s", for_=f"{lasts}s", share="99%"), release=release, nodes=list(nodes), until="2min"
     )
-    result = failsim.run(scenario, seed=1)
+    result = run_once(scenario, seed=1)
     assert [len(view.members) for view in select(result, events.View)[:1]] == [len(nodes) - 1] * removes
     assert bool(select(result, events.NodeState, state="Down")) == removes
 
@@ -34,7 +35,7 @@ def test_a_member_that_restarts_between_two_heartbeats_keeps_its_count(naive):
         steps.append(do(f"Stop-ClusterNode {node}", at=f"{second}.1s", on=node))
         steps.append(do("net start clussvc", at=f"{second}.3s", on=node))
     scenario = build(*steps, nodes=list("ABCD"), groups={}, timing={"service_start": "100ms"})
-    assert times(failsim.run(scenario, naive=naive), events.View, members=("A", "B", "C")) == [30]
+    assert times(run_once(scenario, naive=naive), events.View, members=("A", "B", "C")) == [30]
 
 
 @pytest.mark.parametrize(

@@ -7,6 +7,7 @@ import failsim
 from failsim.history import events
 from failsim.history.facts import facts_digest
 from tests.support.builder import do, fault, nodes
+from tests.support.runs import run_once
 
 LIMIT, PARALLEL = "MaximumVirtualMachineMigrations", "MaximumParallelMigrations"
 
@@ -21,7 +22,7 @@ def list_arrivals(routes, *faults, queues=True, release=2019, **settings):
         commands[role] = do(f"Move-ClusterVirtualMachineRole {role} -Node {target} -Wait 0", on="E")
 
     scenario = draft.steps(*commands.values(), *faults).load()
-    history = failsim.run(replace(scenario, cluster=replace(scenario.cluster, queues_migrations=queues))).history
+    history = run_once(replace(scenario, cluster=replace(scenario.cluster, queues_migrations=queues))).history
     arrivals = {each.group: each.at / 1e6 for each in history if isinstance(each, events.GroupOwner) and each.live}
     return [arrivals.get(role) for role in commands]
 

@@ -3,6 +3,7 @@
 import pytest
 
 import failsim
+from tests.support.runs import run_once
 
 NETWORKS = {"Private": {"role": "internal"}, "Public": {"role": "mixed"}}
 ONE_NETWORK = {"Public": {"role": "mixed"}}
@@ -29,12 +30,12 @@ def scenario(*steps, stated="Public", **cluster):
 
 def find_host(*steps, **cluster):
     """The node on which the address is online in the end, if any."""
-    run = failsim.run(scenario(*steps, **cluster))
+    run = run_once(scenario(*steps, **cluster))
     return run.resources["IP"]["node"] if run.availability.roles["Web"].online else None
 
 
 def find_note(key, *steps, **cluster):
-    notes = failsim.run(scenario(*steps, **cluster)).scenario_notes
+    notes = run_once(scenario(*steps, **cluster)).scenario_notes
     return next((note.text for note in notes if note.key == key), "")
 
 
@@ -75,9 +76,7 @@ def test_only_a_disk_witness_is_reached_without_a_network():
 
 def test_a_private_network_does_not_lead_to_the_witness():
     steps = lose(node="N1"), {"at": "11s", "fault": "crash", "node": "N2"}
-    (outage,) = (
-        failsim.run(scenario(*steps, groups={"Web": {"resources": {"App": {}}}})).availability.roles["Web"].outages
-    )
+    (outage,) = run_once(scenario(*steps, groups={"Web": {"resources": {"App": {}}}})).availability.roles["Web"].outages
     assert outage.cause == "quorum-lost"
     assert "network Public was unavailable on N1" in outage.reason
 
@@ -85,7 +84,7 @@ def test_a_private_network_does_not_lead_to_the_witness():
 @pytest.mark.parametrize("steps", [(lose(node="N2"), SPLIT | {"for": "1s"}), (lose(node="N2", **{"for": "1s"}), SPLIT)])
 def test_an_adapter_and_a_partition_are_repaired_separately(steps):
     move = {"at": "2min", "fault": "unavailable", "resource": "IP", "node": "N1"}
-    run = failsim.run(scenario(*steps, move, networks=ONE_NETWORK))
+    run = run_once(scenario(*steps, move, networks=ONE_NETWORK))
     assert run.resources["IP"]["node"] == "N1"
     assert run.availability.roles["Web"].failovers == 0
 

@@ -8,6 +8,7 @@ from failsim.history import events
 from failsim.judge.outages.obstacles import ClusterSnapshot
 from failsim.scenario.cases import list_possible_owners
 from tests.cluster.three_nodes import FAILS_BACK, PINNED, RIVALS, WEB, build, errors, node_states, place, run
+from tests.support.runs import run_once
 
 # --- one rule -----------------------------------------------------------------------------------------------------
 
@@ -188,7 +189,7 @@ def test_a_check_loses_quorum_after_an_optional_fault():
 def test_a_failure_rate_is_not_a_step_that_stops_the_node():
     cut = {"at": "10s", "fault": "partition", "node": "N3", "for": "2min"}
     rates = [{"fault": "crash", "node": "N3", "mtbf": "3000d", "repair": "1min"}]
-    result = failsim.run(build(cut, {"at": "2h", "do": "Start-ClusterNode N3"}) | {"failure_rates": rates})
+    result = run_once(build(cut, {"at": "2h", "do": "Start-ClusterNode N3"}) | {"failure_rates": rates})
     assert errors(result) == []
 
 

@@ -10,6 +10,7 @@ from failsim.history import events
 from failsim.registry import Value
 from failsim.syntax.yaml_document import ScenarioError
 from tests.explore.both_searches import differing
+from tests.support.runs import run_once
 
 SITES = {"North": ["N1", "N2"], "South": ["S1", "S2"]}
 CLOUD = {"model": "CloudWitness", "witness": "contosovotes"}
@@ -36,7 +37,7 @@ def scenario(roles, *steps, **cluster):
 def hosts(roles, *steps, **cluster):
     """Return the node on which each role is online at the end, or None."""
     found = {name: each["owner"] for name, each in roles.items()}
-    for each in failsim.run(scenario(roles, *steps, **cluster)).history:
+    for each in run_once(scenario(roles, *steps, **cluster)).history:
         if isinstance(each, events.ResourceState):
             found[each.resource.removesuffix(" App")] = each.node if each.state == "Online" else None
     return list(found.values())
@@ -44,7 +45,7 @@ def hosts(roles, *steps, **cluster):
 
 def removed_at(*steps, **cluster):
     """Return the second in which the membership first changes, or None."""
-    history = failsim.run(scenario({"A": role("S1")}, *steps, **cluster)).history
+    history = run_once(scenario({"A": role("S1")}, *steps, **cluster)).history
     return next((each.at // 1_000_000 for each in history if isinstance(each, events.View) and each.at), None)
 
 
@@ -122,12 +123,12 @@ def test_a_cold_start_without_the_old_owner_uses_the_preferred_site():
 def test_no_auto_start_is_an_outage_when_a_forced_node_takes_the_role():
     isolate = {"at": "10s", "fault": "partition", "between": [["N1", "N2", "S1"], ["S2"]]}
     force = {"at": "60s", "on": "S2", "do": "Start-ClusterNode -ForceQuorum"}
-    assert not failsim.run(scenario({"A": role("N1", Priority=0)}, isolate, force)).availability.roles["A"].online
+    assert not run_once(scenario({"A": role("N1", Priority=0)}, isolate, force)).availability.roles["A"].online
 
 
 def test_the_reason_names_no_auto_start_after_a_manual_start():
     start = {"at": "60s", "do": "Start-ClusterGroup A"}
-    [outage] = failsim.run(scenario({"A": role("N2", Priority=0)}, crash("N2"), start)).availability.roles["A"].outages
+    [outage] = run_once(scenario({"A": role("N2", Priority=0)}, crash("N2"), start)).availability.roles["A"].outages
     assert outage.end is not None
     assert "No Auto Start" in outage.reason
 
@@ -169,7 +170,7 @@ def test_either_rival_can_get_the_only_node_of_a_cold_start():
     roles = {"A": role("X", **FRONT), "B": role("Y", **FRONT)}
     steps = crash(["X", "Y"]), {"at": "20s", "fault": "boot", "node": "Y"}
     stated = scenario(roles, *steps, nodes=list("XY"), properties=ENFORCED, quorum={"model": "NodeAndDiskMajority"})
-    runs = (failsim.run(stated, choices={"placed-first/1": first}) for first in (0, 1))
+    runs = (run_once(stated, choices={"placed-first/1": first}) for first in (0, 1))
     assert [[name for name in roles if run.availability.roles[name].online] for run in runs] == [["A"], ["B"]]
 
 
@@ -184,8 +185,8 @@ def test_no_auto_start_needs_a_command_after_a_failure():
 
 def test_no_auto_start_is_an_outage():
     expect = {"expect": {"roles": {"A": {"max_downtime": "1min"}}}}
-    assert failsim.run(scenario({"A": role("S1", Priority=0)}, crash("S1")) | expect).passed is False
-    assert failsim.run(scenario({"A": role("S1", Priority=1000)}, crash("S1")) | expect).passed
+    assert run_once(scenario({"A": role("S1", Priority=0)}, crash("S1")) | expect).passed is False
+    assert run_once(scenario({"A": role("S1", Priority=1000)}, crash("S1")) | expect).passed
 
 
 @pytest.mark.parametrize(
@@ -201,7 +202,7 @@ def test_no_auto_start_is_an_outage():
 )
 def test_invalid_settings(cluster, message):
     with pytest.raises(ScenarioError, match=message):
-        failsim.run(scenario({}, **cluster))
+        run_once(scenario({}, **cluster))
 
 
 def test_a_property_of_a_later_release_has_a_warning():
@@ -217,7 +218,7 @@ def test_heartbeats_follow_a_change_at_run_time(name, value, seconds):
     [parsed] = first.act.commands
     request = replace(parsed.request, change=SetClusterProperties(((name, Value.dword(value)),)))
     first = replace(first, act=replace(first.act, commands=(replace(parsed, request=request),)))
-    history = failsim.run(replace(loaded, steps=(first, second))).history
+    history = run_once(replace(loaded, steps=(first, second))).history
     assert [each.at // 1_000_000 for each in history if isinstance(each, events.View) and each.at] == [10 + seconds]
 
 
@@ -237,6 +238,6 @@ def test_slicing_keeps_anti_affined_roles():
 
 def test_an_outage_names_the_setting_that_kept_the_role_offline():
     roles = {"A": role("X", Priority=0), "B": role("X", **FRONT), "C": role("Y", **FRONT)}
-    outages = failsim.run(scenario(roles, crash("X"), nodes=list("XY"), properties=ENFORCED)).outages
+    outages = run_once(scenario(roles, crash("X"), nodes=list("XY"), properties=ENFORCED)).outages
     assert "its Priority is 0" in outages["A"][0].reason
     assert "ClusterEnforcedAntiAffinity is 1" in outages["B"][0].reason

@@ -4,11 +4,11 @@ from __future__ import annotations
 
 import pytest
 
-import failsim
 from failsim.history import events
 from failsim.simulated.run import run
 from tests.cluster.policies import STORIES, describe_history
 from tests.library import scenario
+from tests.support.runs import run_once
 
 
 @pytest.mark.parametrize("name", STORIES)
@@ -28,7 +28,7 @@ def test_skipping_heartbeats_preserves_policy_histories(name: str) -> None:
 
 def test_wrong_port_fails_the_service_four_times_per_failover() -> None:
     """Three restarts, then a failover, which is allowed ten times within six hours (facts 65, 67, 68)."""
-    found = failsim.run(scenario("ping-pong"))
+    found = run_once(scenario("ping-pong"))
     deaths = [event for event in found.history if isinstance(event, events.ProcessEnded) and event.misfit is not None]
     assert len([death for death in deaths if death.at < 300_000_000]) == (10 + 1) * (3 + 1)
     assert {death.node for death in deaths} == {"NODE1", "NODE2"}
@@ -38,7 +38,7 @@ def test_wrong_port_fails_the_service_four_times_per_failover() -> None:
 
 def test_advice_repairs_a_service_that_cannot_come_online() -> None:
     """KB 912397: remove the checkpoint, repair, add it again."""
-    advice = failsim.run(scenario("ping-pong")).writes["repair"].advice
+    advice = run_once(scenario("ping-pong")).writes["repair"].advice
     assert [line.split(" ")[0] for line in advice] == ["cluster", "reg", "cluster"]
     assert "/removecheckpoints" in advice[0]
     assert "/addcheckpoints" in advice[2]

@@ -6,6 +6,7 @@ import pytest
 
 import failsim
 from failsim.history import events
+from tests.support.runs import run_once
 
 MINUTE = 60_000_000
 HOUR = 60 * MINUTE
@@ -32,7 +33,7 @@ def failing(node: str, *minutes: int, fault: str = "fault: crash") -> str:
 
 def run(steps: str, *, nodes: int = 4, profile: str = "wsfc", release: str = "2016") -> failsim.Verdict:
     names = ", ".join(f"N{number}" for number in range(1, nodes + 1))
-    return failsim.run(failsim.loads(CLUSTER.format(profile=profile, release=release, nodes=names) + steps))
+    return run_once(failsim.loads(CLUSTER.format(profile=profile, release=release, nodes=names) + steps))
 
 
 def joined(verdict: failsim.Verdict, node: str = "N1") -> int:

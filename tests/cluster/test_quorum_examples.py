@@ -4,6 +4,7 @@ from __future__ import annotations
 
 import failsim
 from failsim.history import events
+from tests.support.runs import run_once
 
 WITNESS = r"{model: NodeAndFileShareMajority, witness: '\\FILES\Witness'}"
 
@@ -11,7 +12,7 @@ WITNESS = r"{model: NodeAndFileShareMajority, witness: '\\FILES\Witness'}"
 def run(nodes: str, quorum: str, *steps: str) -> failsim.Verdict:
     cluster = f"release: 2022, nodes: [{nodes}], quorum: {quorum}, groups: {{App: {{resources: {{Service: {{}}}}}}}}"
     listed = "".join(f"  - {{{step}}}\n" for step in steps)
-    return failsim.run(failsim.loads(f"cluster: {{{cluster}}}\nuntil: 5min\nsteps:\n{listed}"))
+    return run_once(failsim.loads(f"cluster: {{{cluster}}}\nuntil: 5min\nsteps:\n{listed}"))
 
 
 def votes(verdict: failsim.Verdict) -> list[tuple[int, bool]]:

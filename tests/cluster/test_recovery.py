@@ -8,6 +8,7 @@ import pytest
 
 import failsim
 from failsim.history import events
+from tests.support.runs import run_once
 
 SHARE = {"model": "NodeAndFileShareMajority", "witness": r"\\FILES\Witness"}
 SLOW = {"timing": {"resource_offline": "30s"}}
@@ -19,7 +20,7 @@ def play(app: dict[str, Any], *steps: dict[str, Any], nodes: int = 2, role: Any 
     groups = {"Orders": {"resources": {"App": app}, **dict(role)}}
     names = [f"N{number + 1}" for number in range(nodes)]
     cluster = {"release": 2022, "nodes": names, "quorum": SHARE, "groups": groups, **cluster}
-    run = failsim.run({"cluster": cluster, "steps": list(steps), "until": "3h"})
+    run = run_once({"cluster": cluster, "steps": list(steps), "until": "3h"})
     assert run.passed, run.failures
     return run
 
@@ -113,7 +114,7 @@ def test_role_that_moves_within_the_losing_side_is_taken_over() -> None:
 
 def test_quorum_disk_gets_an_owner_after_a_graceful_stop_while_it_is_offline() -> None:
     cluster = {"release": 2003, "nodes": ["N1", "N2"], "groups": {"Orders": {"owner": "N2", "resources": {"App": {}}}}}
-    run = failsim.run({"cluster": cluster, "steps": [fault(10, "quorum-offline", "1s"), do(10.5, "net stop clussvc")]})
+    run = run_once({"cluster": cluster, "steps": [fault(10, "quorum-offline", "1s"), do(10.5, "net stop clussvc")]})
     assert [event.owner for event in run.history if isinstance(event, events.QuorumOwner)] == [None, "N2"]
 
 
@@ -131,7 +132,7 @@ def test_service_that_is_removed_during_its_graceful_stop_stays_down() -> None:
 def test_restart_follows_the_resume_on_a_release_without_retries() -> None:
     groups = {"Orders": {"resources": {"App": {"possible_owners": ["N1"]}}}}
     steps = [do(10, "cluster node N1 /pause"), fault(20, "fail", resource="App"), do(90, "cluster node N1 /resume")]
-    run = failsim.run({"cluster": {"release": 2003, "nodes": ["N1", "N2"], "groups": groups}, "steps": steps})
+    run = run_once({"cluster": {"release": 2003, "nodes": ["N1", "N2"], "groups": groups}, "steps": steps})
     assert online_on(run) == "N1"
 
 

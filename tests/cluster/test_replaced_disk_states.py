@@ -2,7 +2,7 @@
 
 import pytest
 
-import failsim
+from tests.support.runs import run_once
 
 STOP, START = {"do": "Stop-ClusterResource Web"}, {"do": "Start-ClusterResource Web"}
 
@@ -14,7 +14,7 @@ def run_forced(fault, before, after, expect, is_online=True):
     steps += [{"do": "Start-ClusterNode N3 -ForceQuorum", "on": "N3"}, {"wait": "3min"}]
     roles = {"Shop": {"resources": {"Web": {"state": "online" if is_online else "offline"}}}}
     cluster = {"release": 2019, "nodes": ["N1", "N2", "N3"], "quorum": {"model": "NodeMajority"}, "roles": roles}
-    return failsim.run({"cluster": cluster, "steps": steps, "expect": expect})
+    return run_once({"cluster": cluster, "steps": steps, "expect": expect})
 
 
 @pytest.mark.parametrize(
@@ -40,7 +40,7 @@ def test_the_only_voter_forms_the_cluster_from_its_own_database(fault, state):
     quorum = {"model": "NodeMajority", "without_vote": ["N1"]}
     cluster = {"release": 2019, "nodes": ["N1", "N2"], "quorum": quorum, "roles": {"Shop": {"resources": {"Web": {}}}}}
     steps = [STOP, {"at": "1min", "fault": fault, "node": "N2"}, {"at": "2min", "fault": "boot", "node": "N2"}]
-    assert failsim.run({"cluster": cluster, "steps": steps, "until": "10min"}).resources["Web"]["state"] == state
+    assert run_once({"cluster": cluster, "steps": steps, "until": "10min"}).resources["Web"]["state"] == state
 
 
 @pytest.mark.parametrize(
@@ -55,11 +55,11 @@ def test_a_stop_outlasts_the_loss_of_all_nodes_only_on_some_disk(fault, quorum, 
     names = ["N1", "N2", "N3"]
     cluster = {"release": 2019, "nodes": names, "quorum": quorum, "roles": {"Shop": {"resources": {"Web": {}}}}}
     steps = [STOP, {"at": "1min", "fault": fault, "node": names}, {"at": "2min", "fault": "boot", "node": names}]
-    assert failsim.run({"cluster": cluster, "steps": steps, "until": "10min"}).resources["Web"]["state"] == state
+    assert run_once({"cluster": cluster, "steps": steps, "until": "10min"}).resources["Web"]["state"] == state
 
 
 def test_a_stop_that_only_an_absent_node_knows_is_kept_without_a_replaced_disk():
     roles = {"Shop": {"owner": "N3", "resources": {"Web": {}}}}
     cluster = {"release": 2019, "nodes": ["N1", "N2", "N3"], "quorum": {"model": "NodeMajority"}, "roles": roles}
     steps = [{"at": "10s", "fault": "crash", "node": ["N1", "N2"], "for": "40s"}, STOP | {"at": "12s", "on": "N3"}]
-    assert failsim.run({"cluster": cluster, "steps": steps, "until": "10min"}).resources["Web"]["state"] == "Offline"
+    assert run_once({"cluster": cluster, "steps": steps, "until": "10min"}).resources["Web"]["state"] == "Offline"

@@ -5,6 +5,7 @@ import json
 import pytest
 
 import failsim
+from tests.support.runs import run_once
 
 OFFLINE = {"fault": "share-offline"}
 
@@ -33,7 +34,7 @@ def test_only_a_witness_on_a_working_server_votes(actions, is_kept):
         "expect": {"quorum": "kept"},
     }
     scenario = failsim.loads(json.dumps(document))
-    assert failsim.run(scenario).passed is failsim.check(scenario).passed is is_kept
+    assert run_once(scenario).passed is failsim.check(scenario).passed is is_kept
 
 
 @pytest.mark.parametrize(

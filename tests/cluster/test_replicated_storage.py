@@ -2,7 +2,7 @@
 
 import pytest
 
-import failsim
+from tests.support.runs import run_once
 
 
 def run_role(steps, replication="synchronous", **settings):
@@ -15,7 +15,7 @@ def run_role(steps, replication="synchronous", **settings):
         "storage": {"Store": {"holds": ["Disk"], "sites": ["East", "West"], "replication": replication}},
         "groups": {"App": {"owner": "A", "resources": {"Disk": {"type": "Physical Disk"}}}},
     }
-    return failsim.run({"cluster": cluster | settings, "steps": steps, "until": "9000s"}).availability.roles["App"]
+    return run_once({"cluster": cluster | settings, "steps": steps, "until": "9000s"}).availability.roles["App"]
 
 
 @pytest.mark.slow

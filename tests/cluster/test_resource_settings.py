@@ -12,6 +12,7 @@ from failsim.explore.runs.scenario_codec import pack_scenario, unpack_scenario
 from failsim.history import events
 from failsim.history.jsonl import from_lines, to_lines
 from failsim.judge.findings.warnings import find_stopping_commands
+from tests.support.runs import run_once
 
 SECOND = 1_000_000
 EITHER = "North: {type: IP Address}, South: {type: IP Address}, Name: {depends_on: [[North, South]]}"
@@ -30,7 +31,7 @@ def load(resources, *steps, nodes="A, B, C", release="2019", cluster="", role=""
 
 
 def run(*args, **settings):
-    verdict = failsim.run(load(*args, **settings))
+    verdict = run_once(load(*args, **settings))
     assert from_lines(to_lines(verdict.history)) == verdict.history
     return verdict
 
@@ -129,7 +130,7 @@ def test_spare_address_is_no_obstacle_and_causes_no_warning():
 @pytest.mark.parametrize("seed", range(4))
 def test_move_during_a_start_does_not_wait_forever(seed):
     moves = do("Move-ClusterGroup Role -Wait 0"), do("Move-ClusterGroup Role", at="7500ms")
-    verdict = failsim.run(load("Disk: {}, App: {depends_on: [Disk]}", *moves, nodes="A, B"), seed=seed)
+    verdict = run_once(load("Disk: {}, App: {depends_on: [Disk]}", *moves, nodes="A, B"), seed=seed)
     assert verdict.availability.roles["Role"].online
 
 
@@ -174,7 +175,7 @@ def test_virtual_machine_outlives_a_short_partition():
     ],
 )
 def test_result_states_that_an_isolated_virtual_machine_is_assumed_to_run(resources, step, settings, is_noted):
-    notes = failsim.run(load(resources, step, **settings)).scenario_notes
+    notes = run_once(load(resources, step, **settings)).scenario_notes
     assert any("isolated_vms_run" in each.text for each in notes) is is_noted
 
 
@@ -266,7 +267,7 @@ def test_enforced_anti_affinity_is_an_obstacle(step):
         f"Role: {{{apart}, resources: {{App: {{}}}}}}, Rival: {{owner: B, {apart}, resources: {{Twin: {{}}}}}}}}}}\n"
         f"steps: [{do('Suspend-ClusterNode C')}, {step}]"
     )
-    outage = failsim.run(scenario).availability.roles["Role"].outages[-1]
+    outage = run_once(scenario).availability.roles["Role"].outages[-1]
     assert [(each.node, each.kind) for each in outage.obstacles] == [("B", "anti-affinity"), ("C", "paused")]
     assert "B runs Twin of an anti-affined role" in outage.reason
 
@@ -278,7 +279,7 @@ def test_outage_after_a_resource_failure_names_priority_0():
 
 def test_string_collection_is_not_ignored():
     script = "$names = New-Object System.Collections.Specialized.StringCollection; $names.Add('Apart'); "
-    verdict = failsim.run(load("App: {}", do(script + "(Get-ClusterGroup Role).AntiAffinityClassNames = $names")))
+    verdict = run_once(load("App: {}", do(script + "(Get-ClusterGroup Role).AntiAffinityClassNames = $names")))
     assert ["AntiAffinityClassNames" in each.text for each in verdict.unresolved] == [True]
 
 

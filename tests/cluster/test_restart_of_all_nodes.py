@@ -6,10 +6,11 @@ import pytest
 
 import failsim
 from tests.smoke.tables import CLOUD_WITNESS, NO_WITNESS, app, cluster, scenario
+from tests.support.runs import run_once
 
 
 def run(steps, design):
-    return failsim.run(failsim.loads(scenario(f"scenario: test\nsteps: {json.dumps(steps)}\nuntil: 20min", design)))
+    return run_once(failsim.loads(scenario(f"scenario: test\nsteps: {json.dumps(steps)}\nuntil: 20min", design)))
 
 
 @pytest.mark.slow
@@ -34,6 +35,6 @@ def test_start_cluster_waits_for_every_node(stopped):
 @pytest.mark.parametrize("release", ["2003", "2008 R2", "2012 R2"])
 def test_stop_cluster_is_not_rejected_for_losing_quorum(release):
     steps = [{"do": "Stop-Cluster -Force"}, {"do": "Start-Cluster"}]
-    result = failsim.run({"cluster": {"release": release, "nodes": [*"ABC"], "groups": app(Svc={})}, "steps": steps})
+    result = run_once({"cluster": {"release": release, "nodes": [*"ABC"], "groups": app(Svc={})}, "steps": steps})
     assert not [event for event in result.history if getattr(event, "error", None)]
     assert result.availability.roles["App"].online

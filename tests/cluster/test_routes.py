@@ -11,6 +11,7 @@ from failsim.explore.reruns.assumed_settings import list_assumed_settings
 from failsim.history.events import Command
 from failsim.history.notes import INEFFECTIVE_FAULT
 from failsim.report.quorum import count_votes
+from tests.support.runs import run_once
 
 SUBNETS = {"East": {"role": "mixed", "nodes": ["A"]}, "West": {"role": "mixed", "nodes": ["B"]}}
 PRIVATE = {"East2": {"role": "internal", "nodes": ["A"]}, "West2": {"role": "internal", "nodes": ["B"]}}
@@ -46,20 +47,20 @@ ROUTES = {
 
 @pytest.mark.parametrize(("steps", "more", "members"), ROUTES.values(), ids=ROUTES)
 def test_a_route_needs_both_networks_and_adapters(steps, more, members):
-    *_, votes = count_votes(failsim.run(scenario(*steps, networks=SUBNETS | more)).history)
+    *_, votes = count_votes(run_once(scenario(*steps, networks=SUBNETS | more)).history)
     assert votes.available == (*members, "the witness")
 
 
 @pytest.mark.parametrize(("more", "splits"), [({}, True), (STRETCHED, False)])
 def test_loss_on_one_network_affects_its_routes(more, splits):
     loss = {"fault": "network-loss", "network": "West", "share": "99%", "for": "40s"}
-    history = failsim.run(scenario(loss, networks=SUBNETS | more), seed=1).history
+    history = run_once(scenario(loss, networks=SUBNETS | more), seed=1).history
     assert any("B" not in each.available or "A" not in each.available for each in count_votes(history)) == splits
 
 
 @pytest.mark.parametrize(("node", "warns"), [("A", True), ("B", False)])
 def test_a_fault_of_an_absent_adapter_is_reported(node, warns):
-    notes = failsim.run(scenario(lose("West", node=node), networks=SUBNETS)).scenario_notes
+    notes = run_once(scenario(lose("West", node=node), networks=SUBNETS)).scenario_notes
     assert any(note.code == INEFFECTIVE_FAULT for note in notes) == warns
 
 
@@ -67,7 +68,7 @@ def test_a_fault_of_an_absent_adapter_is_reported(node, warns):
 def test_storage_needs_one_of_the_nodes_own_networks(paths, online):
     groups = {"G": {"resources": {"Disk": {"type": "Physical Disk"}}}}
     storage = {"SAN": {"holds": ["Disk"], "networks": paths}}
-    run = failsim.run(scenario({"fault": "crash", "node": "A"}, networks=SUBNETS, groups=groups, storage=storage))
+    run = run_once(scenario({"fault": "crash", "node": "A"}, networks=SUBNETS, groups=groups, storage=storage))
     assert run.availability.roles["G"].online == online
 
 
@@ -97,13 +98,13 @@ UNPLUGGED = {
 
 @pytest.mark.parametrize(("steps", "cluster", "seconds"), UNPLUGGED.values(), ids=UNPLUGGED)
 def test_the_roles_of_an_unplugged_node_are_down_at_once(steps, cluster, seconds):
-    (outage,) = failsim.run(scenario(*steps, **cluster)).availability.roles["G"].outages
+    (outage,) = run_once(scenario(*steps, **cluster)).availability.roles["G"].outages
     assert (outage.start, outage.length, outage.cause) == (10_000_000, seconds * 1_000_000, "node-down")
     assert outage.reason.startswith("A lost all networks at 10 s")
 
 
 def test_a_loss_of_quorum_names_the_unplugged_nodes_once():
-    (outage,) = failsim.run(scenario(UNPLUG | {"node": ["A", "B"]})).availability.roles["G"].outages
+    (outage,) = run_once(scenario(UNPLUG | {"node": ["A", "B"]})).availability.roles["G"].outages
     assert outage.reason.count("lost all networks") == 1
 
 
@@ -123,7 +124,7 @@ def test_the_reductions_tell_subnets_apart(step):
 @pytest.mark.parametrize("site", ["One", "Two", "Three"])
 def test_a_share_witness_is_lost_with_the_network_of_its_site(step, site):
     sites = SITES | {site: [*SITES.get(site, ()), "witness"]}
-    run = failsim.run(scenario(step, networks=SUBNETS, sites=sites))
+    run = run_once(scenario(step, networks=SUBNETS, sites=sites))
     *_, votes = count_votes(run.history)
     assert run.availability.roles["G"].online == votes.has_majority == (site != "One")
 
@@ -131,14 +132,14 @@ def test_a_share_witness_is_lost_with_the_network_of_its_site(step, site):
 @pytest.mark.parametrize(("node", "error"), [("A", "ERROR_BAD_NETPATH"), ("B", None)])
 def test_no_other_computer_reaches_an_unplugged_node(node, error):
     edit = {"at": "60s", "outside": "PC", "script": rf"reg add \\{node}\HKLM\SOFTWARE\X /v A /d 1 /f"}
-    (command,) = (each for each in failsim.run(scenario(UNPLUG, edit)).history if isinstance(each, Command))
+    (command,) = (each for each in run_once(scenario(UNPLUG, edit)).history if isinstance(each, Command))
     assert (command.error and command.error.name) == error
 
 
 @pytest.mark.parametrize(("properties", "tried"), [({}, [30, 10]), ({"CrossSubnetThreshold": 40}, [])])
 def test_the_assumed_threshold_is_the_one_between_subnets(properties, tried):
     stated = as_scenario(scenario(UNPLUG, release=2022, networks=SUBNETS, properties=properties))
-    run = failsim.run(stated)
+    run = run_once(stated)
     settings = [each for each in list_assumed_settings(stated, run.history) if each.key == HEARTBEATS.key]
     assert [heartbeat_threshold(plan, "A", "B") for each in settings for plan in each.alternatives.values()] == tried
     notes = [note.text for note in run.scenario_notes if note.key == HEARTBEATS.key]
@@ -151,7 +152,7 @@ def test_a_pool_lacks_the_drives_of_a_node_without_its_network(connected, online
     networks = {"LAN": {"role": "mixed"}, "SMB": {"role": "internal", "nodes": list(connected)}}
     storage = {"Pool": {"pool": True, "holds": ["VM"], "networks": ["SMB"]}}
     crash = {"fault": "crash", "node": "B"}
-    run = failsim.run(scenario(crash, nodes=list("ABC"), groups=MACHINE, networks=networks, storage=storage))
+    run = run_once(scenario(crash, nodes=list("ABC"), groups=MACHINE, networks=networks, storage=storage))
     assert run.availability.roles["G"].serves_clients == online
 
 

@@ -8,6 +8,7 @@ from click.testing import CliRunner
 import failsim
 from failsim.cli import main
 from failsim.syntax.yaml_document import ScenarioError
+from tests.support.runs import run_once
 
 SITES = {"East": ["A", "B"], "West": ["C", "D"]}
 CLUSTER = {"release": 2022, "sites": SITES, "quorum": {"model": "CloudWitness", "witness": "contoso"}}
@@ -59,4 +60,4 @@ def test_survive_names_undeclared_storage(tmp_path):
 def test_storage_cannot_hold_a_missing_witness():
     cluster = CLUSTER | MACHINE | {"quorum": {"model": "NodeMajority"}, "storage": {"SAN": {"holds": ["witness"]}}}
     with pytest.raises(ScenarioError, match="the cluster has none"):
-        failsim.run({"cluster": cluster})
+        run_once({"cluster": cluster})

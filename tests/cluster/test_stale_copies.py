@@ -3,6 +3,7 @@
 import pytest
 
 import failsim
+from tests.support.runs import run_once
 
 BASE = {"release": 2022, "nodes": ["A", "B"], "quorum": {"model": "CloudWitness", "witness": "contoso"}}
 SQL = {"version": 2019, "availability_group": "Sales", "automatic_failover": True}
@@ -60,12 +61,12 @@ def codes(result):
     ],
 )
 def test_a_copy_takes_over_only_if_it_is_current(kind, gaps, crash, catch_up, takes_over, warnings):
-    result = failsim.run(scenario(kind, gaps, crash, catch_up))
+    result = run_once(scenario(kind, gaps, crash, catch_up))
     assert (result.passed, codes(result)) == (takes_over, warnings)
 
 
 def test_the_reason_names_the_copy():
-    result = failsim.run(scenario("mirror", [(1, 60)], "59s"))
+    result = run_once(scenario("mirror", [(1, 60)], "59s"))
     assert "West missed writes" in result.availability.roles["Sales"].outages[0].reason
 
 
@@ -74,12 +75,12 @@ def test_the_reason_names_the_copy():
 def test_a_move_to_a_copy_that_is_behind_gets_a_warning(catch_up, at, warnings):
     described = scenario("mirror", [(1, 60)], at, catch_up)
     described["steps"][-1] = {"at": at, "on": "A", "do": "Move-ClusterGroup Sales -Node B"}
-    assert codes(failsim.run(described)) == warnings
+    assert codes(run_once(described)) == warnings
 
 
 def test_a_forced_storage_copy_can_lose_data():
     start = {"at": "5min", "on": "B", "do": "Start-ClusterGroup Sales"}
-    result = failsim.run(scenario("mirror", [(1, 60)], "59s", then=[start]))
+    result = run_once(scenario("mirror", [(1, 60)], "59s", then=[start]))
     assert (result.passed, codes(result)) == (True, ["possible-data-loss"])
 
 
@@ -97,7 +98,7 @@ def test_a_source_that_loses_quorum_commits_nothing_alone(kind):
 def test_searches_warn_if_any_timing_needs_a_recent_copy(kind):
     described = scenario(kind, [(1, 60)], "450s")
     described["steps"][0]["at"] = {"between": ["1s", "160s"]}
-    assert not codes(failsim.run(described))
+    assert not codes(run_once(described))
     assert codes(failsim.check(described, jobs=1)) == ["resynchronizing"]
     assert codes(failsim.sweep(described, seeds=20, jobs=1)) == ["resynchronizing"]
 
@@ -105,7 +106,7 @@ def test_searches_warn_if_any_timing_needs_a_recent_copy(kind):
 def test_the_reason_names_a_primary_in_manual_mode():
     described = scenario("replica", [], "1s")
     described["cluster"]["sql_server"] = SQL | {"replicas": {"A": {"failover": "manual"}}}
-    (outage,) = failsim.run(described).availability.roles["Sales"].outages
+    (outage,) = run_once(described).availability.roles["Sales"].outages
     assert "the primary replica, A, is in manual failover mode" in outage.reason
 
 
@@ -113,7 +114,7 @@ def run_steps(kind, *steps, **changed):
     described = scenario(kind, [], "1s", "10min") | {"steps": list(steps)}
     described["cluster"]["timing"]["heartbeats_missed"] = 40
     described["cluster"] |= changed
-    return failsim.run(described).availability.roles["Sales"]
+    return run_once(described).availability.roles["Sales"]
 
 
 def test_a_source_that_crashes_after_its_timeout_has_committed_alone():

@@ -7,6 +7,7 @@ import pytest
 import failsim
 from failsim.design.risks import with_risks
 from failsim.report.quorum import OFFLINE, list_witness_states
+from tests.support.runs import run_once
 
 DISK = {"model": "NodeAndDiskMajority", "witness": "W"}, "Physical Disk"
 SHARE = {"model": "NodeAndFileShareMajority", "witness": r"\\fs\w"}, "File Share Witness"
@@ -51,7 +52,7 @@ def load(witness, state, *steps):
 )
 def test_only_an_online_witness_votes(witness, state, commands, is_kept):
     scenario = load(witness, state, *commands)
-    assert failsim.run(scenario).passed is failsim.check(scenario).passed is is_kept
+    assert run_once(scenario).passed is failsim.check(scenario).passed is is_kept
 
 
 @pytest.mark.parametrize("step", [STOP, {"fault": "fail", "resource": "W"}])
@@ -63,7 +64,7 @@ def test_an_unlisted_witness_points_to_its_fault(step):
 @pytest.mark.parametrize("witness", [DISK, SHARE, CLOUD])
 @pytest.mark.parametrize(("state", "command"), [("Online", STOP), ("Offline", START)])
 def test_reports_show_a_stopped_witness(witness, state, command):
-    first, *_, last = (text for _, text in list_witness_states(failsim.run(load(witness, state, command)).history))
+    first, *_, last = (text for _, text in list_witness_states(run_once(load(witness, state, command)).history))
     assert (first == OFFLINE, last == OFFLINE) == (command == START, command == STOP)
 
 
@@ -75,6 +76,6 @@ def test_a_review_advises_starting_the_witness(state):
 
 
 def test_reports_show_a_new_witness_as_online():
-    history = failsim.run(load(SHARE, "Failed", r"Set-ClusterQuorum -FileShareWitness \\other\w")).history
+    history = run_once(load(SHARE, "Failed", r"Set-ClusterQuorum -FileShareWitness \\other\w")).history
     first, *_, last = (text for _, text in list_witness_states(history))
     assert (first, last) == (OFFLINE, "owned by A")

@@ -4,6 +4,7 @@ import pytest
 
 import failsim
 from failsim.syntax.yaml_document import ScenarioError
+from tests.support.runs import run_once
 
 FILES = {"Files": {"owner": "N1", "resources": {"Data": {"type": "Physical Disk"}, "Server": {"depends_on": ["Data"]}}}}
 CLOUD = {"model": "CloudWitness", "witness": "contoso"}
@@ -164,14 +165,14 @@ def test_a_witness_share_fails_with_the_node_that_serves_it(server, kind, fault,
 def test_a_shutdown_takes_the_nodes_witness_share_offline(first, command, returns):
     described = cluster(quorum={"model": "NodeAndFileShareMajority", "witness": r"\\N2\Witness"})
     steps = [{"at": "10s", "on": "N2", "do": [*first, command]}]
-    availability = failsim.run({"cluster": described, "steps": steps, "until": "20min"}).availability
+    availability = run_once({"cluster": described, "steps": steps, "until": "20min"}).availability
     assert availability.quorum_losses
     assert availability.roles["Files"].online == returns
 
 
 def test_an_outage_names_the_array_once_if_it_also_costs_quorum():
     described = cluster({"holds": ["Data", "witness"]}, release=2003, quorum={})
-    run = failsim.run({"cluster": described, "steps": [{"at": "10s", "fault": "unavailable", "storage": "SAN"}]})
+    run = run_once({"cluster": described, "steps": [{"at": "10s", "fault": "unavailable", "storage": "SAN"}]})
     assert run.availability.roles["Files"].outages[0].reason.count("storage SAN") == 1
 
 
@@ -189,7 +190,7 @@ def measure_downtime(described, mtbf, repair, cycles, seed):
     rate = {key: {"between": [f"{18 * days}h", f"{30 * days}h"]} for key, days in times.items()}
     rate |= {"fault": "unavailable", "storage": "SAN"}
     days = cycles * (mtbf + repair) + mtbf // 2
-    run = failsim.run({"cluster": described, "failure_rates": [rate], "until": f"{days}d"}, seed=seed)
+    run = run_once({"cluster": described, "failure_rates": [rate], "until": f"{days}d"}, seed=seed)
     return run.availability.roles["Files"].downtime / (days * 86_400_000_000)
 
 
@@ -212,7 +213,7 @@ def test_the_downtime_with_one_array_matches_its_unavailability(cycles):
 )
 def test_wrong_storage_is_refused(storage, message):
     with pytest.raises(ScenarioError, match=message):
-        failsim.run({"cluster": cluster(storage, sites=SITES)})
+        run_once({"cluster": cluster(storage, sites=SITES)})
 
 
 @pytest.mark.parametrize(
@@ -271,7 +272,7 @@ def test_a_witness_share_on_a_role_fails_with_its_current_owner(kind, node, expe
 )
 def test_a_witness_has_no_vote_without_its_disk_or_network(described, fault):
     steps = [{"at": "10s", "fault": "unavailable", **fault}, {"at": "11s", "fault": "stop-service", "node": "N2"}]
-    assert failsim.run({"cluster": described, "steps": steps, "until": "5min"}).availability.quorum_losses
+    assert run_once({"cluster": described, "steps": steps, "until": "5min"}).availability.quorum_losses
 
 
 def test_two_copies_are_repaired_separately():
@@ -301,7 +302,7 @@ def test_a_pool_waits_for_a_silent_member_that_it_needs_without_failing(kind, ab
     steps = [*({"at": "10s", "fault": "crash", "node": node} for node in absent), silence(kind, *silent)]
     expected = {"roles": {"Files": {"max_downtime": "2s"}}}
     story = {"cluster": cluster({"pool": True}, 3), "steps": steps, "until": "5min", "expect": expected}
-    outages = failsim.run(story).availability.roles["Files"].outages
+    outages = run_once(story).availability.roles["Files"].outages
     split = "the network split at 100 s, then " if kind == "partition" else ""
     reason = f"{split}storage SAN was waiting for {awaited} at 100 s, then Data was paused"
     assert [(each.start, each.length, each.reason) for each in outages] == [(10**8, 3 * 10**6, reason)] * bool(awaited)
@@ -310,7 +311,7 @@ def test_a_pool_waits_for_a_silent_member_that_it_needs_without_failing(kind, ab
 
 def test_a_pool_that_waits_fails_once_the_cluster_has_removed_the_member():
     steps = [{"at": "10s", "fault": "crash", "node": "N3"}, {"at": "100s", "fault": "freeze", "node": "N2"}]
-    run = failsim.run({"cluster": cluster({"pool": True}, 3), "steps": steps, "until": "5min"})
+    run = run_once({"cluster": cluster({"pool": True}, 3), "steps": steps, "until": "5min"})
     (outage,) = run.availability.roles["Files"].outages
     assert (outage.start, outage.end) == (10**8, None)
     assert run.resources["Data"]["state"] == "Failed"

@@ -3,6 +3,7 @@
 import pytest
 
 import failsim
+from tests.support.runs import run_once
 
 NETWORKS = {"LAN": {"role": "mixed"}, "A": {"role": "none"}, "B": {"role": "none"}}
 DISK, MACHINE = {"type": "Physical Disk"}, {"type": "Virtual Machine"}
@@ -26,11 +27,11 @@ def scenario(*steps, held=DISK, others=None, san=None, **cluster):
 
 
 def run_role(*steps, **settings):
-    return failsim.run(scenario(*steps, **settings)).availability.roles["App"]
+    return run_once(scenario(*steps, **settings)).availability.roles["App"]
 
 
 def read_notes(*steps, **settings):
-    return " ".join(note.text for note in failsim.run(scenario(*steps, **settings)).scenario_notes)
+    return " ".join(note.text for note in run_once(scenario(*steps, **settings)).scenario_notes)
 
 
 @pytest.mark.parametrize(
@@ -43,7 +44,7 @@ def read_notes(*steps, **settings):
     ],
 )
 def test_a_node_needs_one_path(steps, host):
-    run = failsim.run(scenario(*steps) | {"until": "5min"})
+    run = run_once(scenario(*steps) | {"until": "5min"})
     role = run.availability.roles["App"]
     assert (run.resources["Data"]["node"] if role.online else None) == host
     assert all("storage SAN was unreachable over network A and B" in outage.reason for outage in role.outages)

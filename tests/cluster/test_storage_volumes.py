@@ -3,6 +3,7 @@
 import pytest
 
 import failsim
+from tests.support.runs import run_once
 
 SECOND = 1_000_000
 MACHINE = {"type": "Virtual Machine"}
@@ -30,7 +31,7 @@ def scenario(*steps, held=MACHINE, san=None, **cluster):
 
 
 def list_outages(*steps, **settings):
-    return failsim.run(scenario(*steps, **settings)).availability.roles["App"].outages
+    return run_once(scenario(*steps, **settings)).availability.roles["App"].outages
 
 
 @pytest.mark.quick(one_in=5)
@@ -48,7 +49,7 @@ def list_outages(*steps, **settings):
 )
 def test_redirection_needs_a_connected_member_with_a_path(release, steps, is_up):
     story = scenario(*steps, release=release) | {"until": "2min"}
-    assert failsim.run(story).passed is is_up
+    assert run_once(story).passed is is_up
     assert failsim.check(story).passed is is_up
 
 
@@ -85,7 +86,7 @@ def test_a_pool_member_falls_behind_while_its_machine_writes_through_another():
 
 def test_ownership_moves_when_the_owner_loses_its_path():
     roles = {"CSV1": VOLUME | {"owner": "N1"}, "App": MACHINE | {"storage": "CSV1"}}
-    run = failsim.run(scenario(lose("N1"), groups=roles, storage={"SAN": {}}))
+    run = run_once(scenario(lose("N1"), groups=roles, storage={"SAN": {}}))
     assert run.passed
     assert run.resources["CSV1"]["node"] == "N2"
     assert run.resources["Virtual Machine App"]["node"] == "N1"
@@ -103,7 +104,7 @@ def test_an_isolated_node_pauses_its_machines():
 
 def test_the_pause_ends_with_the_isolation():
     story = scenario(cut("2h")) | {"until": "1h"}
-    (outage,) = failsim.run(story).availability.roles["App"].outages
+    (outage,) = run_once(story).availability.roles["App"].outages
     assert outage.end < 300 * SECOND
 
 
@@ -111,7 +112,7 @@ def test_the_pause_ends_with_the_isolation():
 def test_a_machine_that_does_not_pause_restarts_after_the_isolation():
     story = scenario(cut("1min"), held=MACHINE | {"parameters": {"AutomaticCriticalErrorAction": "None"}})
     story["expect"] = {"roles": {"App": {"online": True}}}
-    assert failsim.run(story).availability.roles["App"].outages
+    assert run_once(story).availability.roles["App"].outages
     assert failsim.check(story).passed
 
 
@@ -126,7 +127,7 @@ def test_a_machine_that_does_not_pause_restarts_after_the_isolation():
     ],
 )
 def test_only_an_assumed_volume_is_shown(settings, is_shown):
-    notes = failsim.run(scenario(lose("N1"), **settings)).scenario_notes
+    notes = run_once(scenario(lose("N1"), **settings)).scenario_notes
     assert any("'shared_volume'" in note.text for note in notes) is is_shown
 
 
@@ -150,7 +151,7 @@ def test_a_machine_can_name_the_folder_of_its_volume(roles, storage, name):
 )
 def test_errors(settings, message):
     with pytest.raises(failsim.ScenarioError, match=message):
-        failsim.run(scenario(**settings))
+        run_once(scenario(**settings))
 
 
 @pytest.mark.slow
@@ -201,13 +202,13 @@ def on_volumes(*steps, volume=None, **cluster):
 )
 def test_a_machine_needs_its_volume_but_not_one_owner(steps, settings, is_up):
     story = on_volumes(*steps, **settings)
-    roles = failsim.run(story).availability.roles
+    roles = run_once(story).availability.roles
     assert (not roles["App"].outages, roles["Other"].outages) == (is_up, ())
     assert failsim.check(story).passed is is_up
 
 
 def test_a_machine_resumes_when_its_volume_is_online_again():
-    run = failsim.run(on_volumes(STOP, {"at": "60s", "do": "Start-ClusterResource CSV1"}))
+    run = run_once(on_volumes(STOP, {"at": "60s", "do": "Start-ClusterResource CSV1"}))
     (outage,) = run.availability.roles["App"].outages
     assert (outage.start, outage.end) == (30 * SECOND, run.availability.roles["CSV1"].outages[0].end)
     assert "paused" in outage.reason
@@ -216,7 +217,7 @@ def test_a_machine_resumes_when_its_volume_is_online_again():
 
 def test_a_machine_that_names_no_volume_is_assumed_not_to_need_it():
     roles = {"CSV1": VOLUME, "App": MACHINE | {"storage": "SAN"}}
-    run = failsim.run(scenario(STOP, groups=roles, storage={"SAN": {}}))
+    run = run_once(scenario(STOP, groups=roles, storage={"SAN": {}}))
     assert not run.availability.roles["App"].outages
     assert any("names that volume" in note.text for note in run.scenario_notes)
 
@@ -241,7 +242,7 @@ def find_outage(run, role):
 @pytest.mark.parametrize("release", ["2012 R2", 2016])
 def test_after_a_power_loss_a_machine_waits_for_its_volume(release):
     power_loss = {"at": "30s", "fault": "crash", "node": ["N1", "N2", "N3"], "for": "1min"}
-    run = failsim.run(on_volumes(power_loss, volume=timed("100s"), release=release) | {"until": "1h"})
+    run = run_once(on_volumes(power_loss, volume=timed("100s"), release=release) | {"until": "1h"})
     _, volume_online = find_outage(run, "CSV1")
     assert find_outage(run, "App") == (30, volume_online + 1)
     assert find_outage(run, "Other") == (30, volume_online - 98)
@@ -252,25 +253,25 @@ def test_a_new_cluster_does_not_take_over_the_volume_of_a_frozen_node():
         {"at": "30s", "fault": "freeze", "node": "N2"},
         {"at": "30s", "fault": "crash", "node": ["N1", "N3"], "for": "1min"},
     ]
-    run = failsim.run(on_volumes(*steps, volume=timed("100s")) | {"until": "1h"})
+    run = run_once(on_volumes(*steps, volume=timed("100s")) | {"until": "1h"})
     assert find_outage(run, "App") == (30, find_outage(run, "CSV1")[1] + 1)
 
 
 def test_a_volume_is_lost_if_only_paused_nodes_remain():
     pauses = [{"at": "10s", "do": f"Suspend-ClusterNode {node}"} for node in ("N1", "N3")]
-    run = failsim.run(on_volumes(*pauses, {"at": "30s", "fault": "crash", "node": "N2"}))
+    run = run_once(on_volumes(*pauses, {"at": "30s", "fault": "crash", "node": "N2"}))
     assert find_outage(run, "App") == find_outage(run, "CSV1") == (30, None)
     assert not run.availability.roles["Other"].outages
 
 
 def test_a_machine_pauses_while_its_volume_hangs():
-    run = failsim.run(on_volumes({"at": "30s", "fault": "hang", "resource": "CSV1", "for": "2s"}))
+    run = run_once(on_volumes({"at": "30s", "fault": "hang", "resource": "CSV1", "for": "2s"}))
     assert find_outage(run, "App") == (30, 32)
 
 
 def test_a_machine_does_not_wait_for_a_volume_that_nobody_starts():
     steps = [STOP, {"at": "40s", "do": "Stop-ClusterGroup App"}, {"at": "60s", "do": "Start-ClusterGroup App"}]
-    assert failsim.run(on_volumes(*steps)).resources["Virtual Machine App"]["state"] != "OnlinePending"
+    assert run_once(on_volumes(*steps)).resources["Virtual Machine App"]["state"] != "OnlinePending"
 
 
 @pytest.mark.parametrize(("crashed", "frozen_at"), [(["N2"], 30), (["N2", "N3"], 30), (["N2", "N3"], 31)])
@@ -279,7 +280,7 @@ def test_a_node_that_thaws_after_a_loss_of_quorum_has_no_volume(crashed, frozen_
         {"at": f"{frozen_at}s", "fault": "freeze", "node": "N1", "for": "5min"},
         {"at": "30s", "fault": "crash", "node": crashed, "for": "10min"},
     ]
-    run = failsim.run(
+    run = run_once(
         on_volumes(*sorted(steps, key=lambda step: step["at"]), quorum={"model": "NodeMajority"}) | {"until": "1h"}
     )
     assert find_outage(run, "App") == (frozen_at, find_outage(run, "CSV1")[1] + 1)

@@ -8,6 +8,7 @@ import pytest
 
 import failsim
 from failsim.history import events
+from tests.support.runs import run_once
 
 YES, NO, HALF = 1.0, 0.0, 0.5
 """Of all ways in which the nodes can fail, the share that the cluster survives; `HALF` is its "50/50"."""
@@ -44,7 +45,7 @@ def test_failure_tolerance_matches_the_documented_table(nodes: int, witness: boo
 
     def survives(**failing: str) -> bool:
         steps = "".join(f"  - {{at: {at}, fault: crash, node: {node}}}\n" for node, at in failing.items())
-        return failsim.run(failsim.loads(cluster + steps)).resources["Service"]["state"] == "Online"
+        return run_once(failsim.loads(cluster + steps)).resources["Service"]["state"] == "Online"
 
     one = [survives(**{node: "10s"}) for node in names]
     another = [survives(**{first: "10s", second: "90s"}) for first, second in permutations(names, 2)]
@@ -62,7 +63,7 @@ def test_only_one_of_two_simultaneous_challengers_wins_the_disk(seed) -> None:
         ],
         "until": "2min",
     }
-    views = [event for event in failsim.run(scenario, seed=seed).history if isinstance(event, events.View)]
+    views = [event for event in run_once(scenario, seed=seed).history if isinstance(event, events.View)]
     assert [view.members for view in views] in ([("E2",)], [("W1", "W2")])
 
 
@@ -70,5 +71,5 @@ def test_only_one_of_two_simultaneous_challengers_wins_the_disk(seed) -> None:
 def test_node_that_loses_power_while_it_boots_stays_down(release) -> None:
     faults = {"10s": "crash", "20s": "boot", "30s": "crash"}
     steps = [{"at": at, "fault": fault, "node": "B"} for at, fault in faults.items()]
-    run = failsim.run({"cluster": {"release": release, "nodes": ["A", "B"]}, "steps": steps, "until": "5min"})
+    run = run_once({"cluster": {"release": release, "nodes": ["A", "B"]}, "steps": steps, "until": "5min"})
     assert [event.state for event in run.history if isinstance(event, events.NodeState)] == ["Down"]

@@ -4,8 +4,8 @@ from itertools import product
 
 import pytest
 
-import failsim
 from tests.cluster.three_nodes import RIVALS, WEB, build, errors, place
+from tests.support.runs import run_once
 
 TWO_NODES = {"nodes": ["N1", "N2"], "quorum": {"model": "CloudWitness", "witness": "account"}}
 MANUAL = {"version": 2019, "availability_group": "AG", "automatic_failover": False}
@@ -17,7 +17,7 @@ STOP, START, RESTART = (
 
 
 def run(*steps, **settings):
-    result = failsim.run(build(*steps, **settings))
+    result = run_once(build(*steps, **settings))
     assert errors(result) == []
     return result
 

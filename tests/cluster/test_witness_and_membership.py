@@ -2,10 +2,10 @@
 
 import pytest
 
-import failsim
 from failsim.history import events
 from tests.driver.small_cluster import EDIT, SECOND, build, moves, outages, run, select, state, times
 from tests.support.builder import do, fault, nodes
+from tests.support.runs import run_once
 
 SPLIT = fault("partition", at="10.5s", between=[["A"], ["B"]])
 SHARE = {"model": "NodeAndFileShareMajority", "witness": r"\\FILES\Vote"}
@@ -47,7 +47,7 @@ def test_the_owner_of_the_core_group_wins_an_even_split(core, steps, holder, win
 )
 def test_seeds_vary_the_first_holder_only_if_it_can_decide_the_result(step, settings, holders):
     scenario = build(step, nodes=["A", "B"], until="11s", **settings)
-    assert {failsim.run(scenario, seed=seed).begin.quorum_owner for seed in range(4)} == set(holders)
+    assert {run_once(scenario, seed=seed).begin.quorum_owner for seed in range(4)} == set(holders)
 
 
 @pytest.mark.parametrize(

@@ -3,6 +3,7 @@
 import pytest
 
 import failsim
+from tests.support.runs import run_once
 
 ONLINE = {"resources": {"Q": "Online"}}
 
@@ -13,7 +14,7 @@ def make(model, steps, expect):
     return {"cluster": cluster, "steps": steps, "expect": expect}
 
 
-@pytest.mark.parametrize("simulate", [failsim.run, failsim.check])
+@pytest.mark.parametrize("simulate", [run_once, failsim.check])
 @pytest.mark.parametrize(
     ("later", "expect", "passed"),
     [
@@ -31,7 +32,7 @@ def test_the_resource_of_a_failed_witness_is_not_confirmed_online(simulate, late
 @pytest.mark.parametrize("command", ["Stop-ClusterResource Q", "Stop-ClusterGroup 'Cluster Group'"])
 @pytest.mark.parametrize(("model", "state"), [("DiskOnly", "Online"), ("NodeAndDiskMajority", "Offline")])
 def test_only_a_disk_that_the_cluster_can_run_without_can_be_stopped(model, state, command):
-    assert failsim.run(make(model, [command], {"resources": {"Q": state}})).passed
+    assert run_once(make(model, [command], {"resources": {"Q": state}})).passed
 
 
 def test_the_other_resources_of_a_quorum_disks_group_stop():

@@ -1,8 +1,8 @@
 """A cluster of three nodes with one role, and readers for the result of a run on it."""
 
-import failsim
 from failsim.history import events
 from tests.support.builder import Draft
+from tests.support.runs import run_once
 
 WEB = {"resources": {"App": {}}}
 PINNED = {"resources": {"App": {"possible_owners": ["N1"]}}}
@@ -22,7 +22,7 @@ def build(*steps, web=WEB, until="3h", **cluster):
 
 
 def run(*steps, **settings):
-    return failsim.run(build(*steps, **settings))
+    return run_once(build(*steps, **settings))
 
 
 def errors(result):

@@ -16,6 +16,7 @@ from failsim.scripts.lowering import shell_for_line
 from tests import sizes
 from tests.commands.examples import BASE, ROWS, Row
 from tests.support.command_steps import step
+from tests.support.runs import run_once
 
 
 def scenario(*lines: str) -> str:
@@ -24,7 +25,7 @@ def scenario(*lines: str) -> str:
 
 def typed(*lines: str, profile: str = "nt4") -> list[tuple[events.Command, events.Completed | None]]:
     """The result of each line."""
-    history = failsim.run(failsim.loads(scenario(*lines)), profile=profile).history
+    history = run_once(failsim.loads(scenario(*lines)), profile=profile).history
     ended = {event.command: event for event in history if isinstance(event, events.Completed)}
     return [(event, ended.get(event.id)) for event in history if isinstance(event, events.Command)]
 
@@ -49,7 +50,7 @@ def test_command_behaves_as_documented_or_is_rejected(row: Row) -> None:
 
 def left(text: str, profile: str) -> list[object]:
     """The final registries, and the owners of the resources."""
-    found = failsim.run(failsim.loads(text), profile=profile).to_json()
+    found = run_once(failsim.loads(text), profile=profile).to_json()
     return [found["registry"], found["resources"], [sorted(each) for each in found["checkpoints"].values()]]
 
 

@@ -15,6 +15,7 @@ from failsim.cli.exit_codes import exit_code_for_runs
 from failsim.scripts.detect import is_script
 from tests.runbook.procedures import PROCEDURES
 from tests.sizes import sized
+from tests.support.runs import run_once
 
 TEXTS = [each for each in PROCEDURES if not (each.status or is_script(each.file))]
 COMMANDS = (
@@ -56,4 +57,4 @@ def test_planted_command_prevents_a_pass(seed):
         scenario = failsim.runbook(safe.file, cluster, text=text, on=safe.on)
     except failsim.ScenarioError:
         return
-    assert exit_code_for_runs([failsim.run(scenario)]), text
+    assert exit_code_for_runs([run_once(scenario)]), text

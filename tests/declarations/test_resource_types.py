@@ -7,6 +7,7 @@ import pytest
 import failsim
 from failsim.declarations.resource_types import ResourceType
 from failsim.history.events import ResourceState
+from tests.support.runs import run_once
 
 SERVER = "SQL Server (SALES)"
 
@@ -43,19 +44,19 @@ cluster: {{profile: wsfc, nodes: [A, B], groups: {{G: {{resources: {{R: {{type: 
 steps: [{{do: Move-ClusterGroup G -Node B}}, {{do: Stop-ClusterResource R}}, {{do: Start-ClusterResource R}}]
 """
     )
-    assert failsim.run(scenario).resources["R"] == {"state": "Online", "node": "B"}
+    assert run_once(scenario).resources["R"] == {"state": "Online", "node": "B"}
 
 
 def test_externally_stopped_service_is_detected_and_restarted() -> None:
     """The cluster finds it gone at its next look, and starts it again."""
-    run = failsim.run(failsim.loads(SQL + "  - {on: N1, do: 'net stop MSSQL$SALES'}\n"))
+    run = run_once(failsim.loads(SQL + "  - {on: N1, do: 'net stop MSSQL$SALES'}\n"))
     states = [each.state for each in run.history if isinstance(each, ResourceState) and each.resource == SERVER]
     assert states == ["Failed", "OnlinePending", "Online"]
 
 
 def test_a_script_finds_resources_by_their_type() -> None:
     line = 'Get-ClusterResource | Where-Object { $_.ResourceType -eq "SQL Server" } | Stop-ClusterResource'
-    run = failsim.run(failsim.loads(SQL + f"  - do: '{line}'\n"))
+    run = run_once(failsim.loads(SQL + f"  - do: '{line}'\n"))
     assert [name for name, each in run.resources.items() if each["state"] == "Offline"] == [
         SERVER,
         "SQL Server Agent (SALES)",

@@ -13,6 +13,7 @@ from failsim.design.components import list_hints, with_redundant
 from failsim.design.failures import Kind, list_combinations
 from failsim.design.parts import split_design
 from failsim.design.search import review
+from tests.support.runs import run_once
 from tests.support.yaml_data import parse_to_data
 
 SITES = {"East": ["N1"], "West": ["N2"]}
@@ -128,7 +129,7 @@ def test_unknown_site_says_what_to_add(cluster):
 
 def test_scenario_keeps_its_result_and_states_the_assumption():
     crash = {"steps": [{"fault": "crash", "site": "East"}], "expect": {"roles": {"Files": {"online": True}}}}
-    run = failsim.run(document(sites=SITES) | crash)
+    run = run_once(document(sites=SITES) | crash)
     assert run.passed
     assert any("storage Data stays reachable" in note["text"] for note in run.to_json()["scenario_notes"])
 

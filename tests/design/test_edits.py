@@ -4,7 +4,6 @@ import json
 
 import pytest
 
-import failsim
 from failsim.design import edits
 from failsim.design.components import with_roles
 from failsim.design.edits import build_restart, describe_edits, simulate_edits
@@ -13,6 +12,7 @@ from failsim.design.table import build_table
 from failsim.explore.runs.deadline import use_deadline
 from tests.design.command import run_survive
 from tests.design.small_designs import KEY, MAJORITY, NT4, app, design, document, replicas, role, stated
+from tests.support.runs import run_once
 
 CHECKPOINTED = app(checkpoints=[KEY])
 USUAL = {"owner": "kept", "passive": "lost", "offline": "lost", "move": "lost", "crash": "lost"}
@@ -66,7 +66,7 @@ def test_each_fate_is_that_of_a_plain_scenario(settings):
     ((_, _, fates),) = find_fates(**settings)
     names = ["owner", "offline", "crash"] if settings.get("nodes") == "A" else PLAIN
     scenarios = {name: document(**settings) | {"steps": PLAIN[name], "until": "20min"} for name in names}
-    assert fates == {name: failsim.run(each).writes["edit"].fate for name, each in scenarios.items()}
+    assert fates == {name: run_once(each).writes["edit"].fate for name, each in scenarios.items()}
 
 
 def test_the_sentence_follows_the_fates():
@@ -186,7 +186,7 @@ def test_the_restart_has_an_edit_before_during_and_after_it(seconds):
     of = design(timing={"resource_online": f"{seconds}s", "resource_offline": f"{seconds}s"}, **CHECKPOINTED)
     scenario = build_restart(of, next(simulate_edits(of)))
     _, start, window = (step.when.time for step in scenario.steps)
-    runs = [failsim.run(scenario, choices={"step/3/1": at}) for at in (window.low, start - 1, window.high)]
+    runs = [run_once(scenario, choices={"step/3/1": at}) for at in (window.low, start - 1, window.high)]
     assert [run.writes["edit"].fate for run in runs] == ["kept", "lost", "kept"]
     assert 0 < window.high - runs[-1].availability.roles["App"].outages[-1].end <= 15_000_000
     assert start % 10_000_000 == window.high % 10_000_000 == 0

@@ -27,6 +27,7 @@ from tests.design.small_designs import (
     stated,
     yes,
 )
+from tests.support.runs import run_once
 
 
 def mirror(replication):
@@ -96,7 +97,7 @@ def test_each_cause_has_its_own_reason():
 def test_start_that_gives_up_has_not_timed_out():
     sql = {"version": 2019, "availability_group": "AG", "automatic_failover": True}
     steps = [{"at": "1min", "fault": "hang", "resource": "AG", "node": "A"}]
-    run = failsim.run(
+    run = run_once(
         document(groups={}, sql_server=sql) | {"steps": steps, "until": "5min", "choices": {"start-fails/AG/1": 1}}
     )
     reason = run.availability.roles["AG"].outages[0].reason

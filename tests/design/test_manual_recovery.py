@@ -15,6 +15,7 @@ from failsim.design.requirements import list_unmet
 from failsim.design.risks import with_risks
 from failsim.design.search import review
 from failsim.design.table import build_table
+from tests.support.runs import run_once
 
 SHARE = {"model": "NodeAndFileShareMajority", "witness": r"\\FS\Witness"}
 
@@ -171,5 +172,5 @@ def test_a_suite_limits_the_groups_outage_when_its_instance_moves(tmp_path, monk
 def test_a_mirror_between_hosts_gets_the_form_to_use(keys):
     cluster = {"release": 2019, "nodes": ["A", "B"], "roles": {"App": {"service": "Svc", "disks": ["Data"]}}}
     with pytest.raises(failsim.ScenarioError, match="write only 'pool: true'"):
-        failsim.run({"cluster": cluster | {"storage": {"VSAN": {"holds": ["Data"], **keys}}}})
-    assert failsim.run({"cluster": cluster | {"storage": {"VSAN": {"holds": ["Data"], "pool": True}}}}).passed
+        run_once({"cluster": cluster | {"storage": {"VSAN": {"holds": ["Data"], **keys}}}})
+    assert run_once({"cluster": cluster | {"storage": {"VSAN": {"holds": ["Data"], "pool": True}}}}).passed

@@ -2,8 +2,8 @@
 
 import pytest
 
-import failsim
 from tests.design.small_designs import WITNESS_APART, document, role, searched
+from tests.support.runs import run_once
 
 
 @pytest.mark.sampled(one_in=3)
@@ -19,5 +19,5 @@ def test_no_moment_of_a_cut_link_to_storage_exceeds_the_reviewed_downtime(second
 
     for at in range(2 * seconds + 1, 3 * seconds, seconds // 3):
         cut = {"at": f"{at}s", "fault": "partition", "between": ["East", "Third"]}
-        run = failsim.run(document(**settings) | {"steps": [cut], "until": "10min"})
+        run = run_once(document(**settings) | {"steps": [cut], "until": "10min"})
         assert 0 < run.availability.roles["App"].downtime <= cell.downtime

@@ -6,6 +6,7 @@ import failsim
 from failsim.design.risks import find_risks, with_risks
 from failsim.design.table import build_table
 from tests.laws.claims.documents import design, review_singles
+from tests.support.runs import run_once
 
 MANUAL = {"commit": "synchronous", "failover": "manual"}
 GROUP = {"version": 2022, "availability_group": "AG", "replicas": {"A": MANUAL, "B": MANUAL}}
@@ -65,7 +66,7 @@ def test_a_role_in_a_site_without_votes_needs_them():
 def test_an_address_outside_every_subnet_is_a_warning(nodes, address, is_stray, others):
     roles = {"App": {"service": "Svc", "address": [*others, address]}}
     document = design(networks={"LAN": LAN["LAN"] | nodes}, roles=roles)
-    warnings = failsim.run(document).all_warnings
+    warnings = run_once(document).all_warnings
     assert [f"{address} is in no network's subnet" in each.text for each in warnings] == [True] * is_stray
 
 

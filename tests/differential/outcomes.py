@@ -56,6 +56,7 @@ from failsim.scenario.model import Scenario
 from tests.differential.equivalence import CHECKPOINTS, WRITES
 from tests.differential.pwsh import Server, _initial_state
 from tests.differential.traces import Change, Trace
+from tests.support.runs import run_once
 
 OUTDATED = "OnlyOnPassiveNodes"
 WRITE = "write: "
@@ -156,7 +157,7 @@ def _server() -> Server:
 
 def describe_cluster(scenario: Scenario) -> dict[str, Any]:
     """The start of every run, for the stubs."""
-    begin, state = failsim.run(scenario).begin, _initial_state(scenario)
+    begin, state = run_once(scenario).begin, _initial_state(scenario)
     checkpoints = [(each.resource, str(each.key).removeprefix("HKLM\\")) for each in begin.checkpoints]
     state["values"] = [row for row in state["values"] if row[3] is not None] + [
         (node, key, OUTDATED, 1, 4)

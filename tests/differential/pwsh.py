@@ -23,10 +23,10 @@ from typing import Any
 
 import pytest
 
-import failsim
 from failsim.scenario.model import Scenario
 from tests.differential.generator import Script
 from tests.differential.traces import Change, Trace, cluster, save
+from tests.support.runs import run_once
 
 PWSH = shutil.which("pwsh") if os.name == "posix" else None
 """On Windows, a script could reach the real registry through .NET, so the tests do not run there."""
@@ -133,7 +133,7 @@ def _trace(rows: list[list[Any]]) -> Trace:
 
 def _initial_state(scenario: Scenario) -> dict[str, Any]:
     """The nodes, groups, resources, keys and values of the cluster, for the stubs."""
-    begin = failsim.run(scenario).begin
+    begin = run_once(scenario).begin
     keys = [(node, "\\".join(path), key) for node, tree in begin.registry.items() for path, key in tree.walk()]
     return {
         "nodes": begin.nodes,

@@ -20,6 +20,7 @@ from tests.differential.generator import Script
 from tests.differential.pwsh import execute, require_pwsh
 from tests.differential.traces import trace_of
 from tests.differential.unknowns import Procedure, Template, generate
+from tests.support.runs import run_once
 
 VERSIONS = 12
 """The number of concrete versions that are drawn for a script. Equal ones run once."""
@@ -33,7 +34,7 @@ def load_cluster(text: str) -> Scenario:
 def check(procedure: Procedure, *, any_owner: bool) -> bool | None:
     """The result of `failsim runbook`: True for a pass, False for a failure and None if it is inconclusive."""
     cluster = load_cluster(procedure.cluster)
-    return failsim.run(failsim.runbook(procedure.file, cluster, text=procedure.script, any_owner=any_owner)).passed
+    return run_once(failsim.runbook(procedure.file, cluster, text=procedure.script, any_owner=any_owner)).passed
 
 
 def run_concrete(procedure: Procedure) -> Verdict:
@@ -41,7 +42,7 @@ def run_concrete(procedure: Procedure) -> Verdict:
     loaded = load_procedure(procedure.script, procedure.file, load_cluster(procedure.cluster), on=None, pace=None)
     scenario = loaded.scenario()
     assert scenario.case is None
-    return failsim.run(scenario)
+    return run_once(scenario)
 
 
 def list_losses(verdict: Verdict) -> list[str]:

@@ -16,6 +16,7 @@ from tests.differential.equivalence import CHECKPOINTS, lost
 from tests.differential.generator import NAMES, Script
 from tests.differential.pwsh import PWSH, execute, require_pwsh
 from tests.differential.traces import Trace, cluster
+from tests.support.runs import run_once
 from tests.support.two_role_checks import CLUSTER, EDIT, START, STOP
 
 RESOURCE, PATH = f"'{NAMES['resource']}'", NAMES["path"]
@@ -124,7 +125,7 @@ def correct(*lines: str) -> Correction:
 def test_a_rollback_in_finally_is_copied_unless_the_script_runs_on_a_passive_node() -> None:
     fix = correct("try {{\n{edit}\n{stop}\n{start}\n}} finally {{\n{stop}\n{undo}\n{start}\n}}".format_map(STATEMENTS))
     assert (fix.verdict.passed, "-CopyValues 'Port'" in fix.text) == (True, True)
-    passive = failsim.run(failsim.runbook("change.ps1", cluster(), text=fix.text, on="NODE2"))
+    passive = run_once(failsim.runbook("change.ps1", cluster(), text=fix.text, on="NODE2"))
     assert {write.node for write in passive.writes} == {"NODE2"}
 
 

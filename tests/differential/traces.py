@@ -16,6 +16,7 @@ from failsim.judge.verdict import Verdict
 from failsim.scenario.model import Scenario
 from failsim.scripts.runbook.search import CaseSearch, RunSettings
 from tests.differential.generator import NAMES, NODES, Script
+from tests.support.runs import run_once
 
 
 class Change(NamedTuple):
@@ -70,7 +71,7 @@ def simulate(script: Script) -> Simulated:
     """Check a script as `failsim runbook` does, without computing fixes."""
     with TemporaryDirectory(prefix="failsim-") as folder:
         try:
-            verdict = failsim.run(failsim.runbook(save(script, Path(folder)), cluster()))
+            verdict = run_once(failsim.runbook(save(script, Path(folder)), cluster()))
         except failsim.ScenarioError as error:
             return Simulated(2, (), (error.problem,))
     reasons = tuple(each.why for each in verdict.passed_over)

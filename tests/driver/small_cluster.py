@@ -4,9 +4,9 @@ Node A owns both roles. In role G, App has a checkpoint on `KEY`, and depends on
 A start or stop takes 1 s, a script's command takes 10 ms, and a silent node is removed after 20 heartbeats.
 """
 
-import failsim
 from failsim.history import events
 from tests.support.builder import Draft
+from tests.support.runs import run_once
 
 KEY, PS_KEY = r"HKLM\SOFTWARE\App", r"HKLM:\SOFTWARE\App"
 EDIT = f"Set-ItemProperty {PS_KEY} Port 81"
@@ -31,7 +31,7 @@ def build(*steps, app=None, web=None, role=None, timing=None, **settings):
 
 
 def run(*steps, choices=None, **settings):
-    return failsim.run(build(*steps, **settings), choices=choices)
+    return run_once(build(*steps, **settings), choices=choices)
 
 
 def run_procedure(*lines, **settings):

@@ -3,6 +3,7 @@
 import pytest
 
 import failsim
+from tests.support.runs import run_once
 
 SHARE = "quorum: {model: NodeAndFileShareMajority, witness: '\\\\FILES\\W'}"
 PAIR, SITES = f"nodes: [A, B], {SHARE}", f"sites: {{East: [A], West: [B]}}, {SHARE}"
@@ -63,7 +64,7 @@ def list_shown(result):
     ],
 )
 def test_a_run_shows_what_it_meets(cluster, steps, shown):
-    assert list_shown(failsim.run(load(cluster, steps))) == shown
+    assert list_shown(run_once(load(cluster, steps))) == shown
 
 
 @pytest.mark.slow
@@ -78,7 +79,7 @@ def test_searches_report_what_only_some_runs_meet(cluster, key):
     scenario = load(cluster, CRASH, "may")
     assert list_shown(failsim.check(scenario, jobs=1)) == [key]
     assert list_shown(failsim.sweep(scenario, seeds=8, jobs=1)) == [key, "witness_owner"]
-    assert failsim.run(scenario).scenario_notes == ()
+    assert run_once(scenario).scenario_notes == ()
 
 
 @pytest.mark.parametrize(
@@ -86,7 +87,7 @@ def test_searches_report_what_only_some_runs_meet(cluster, key):
 )
 def test_a_network_may_carry_storage_unless_its_name_gives_another_purpose(name, shown):
     cluster = f"{PAIR}, {role('Physical Disk')}, networks: {{LAN: {{role: mixed}}, {name}: {{role: internal}}}}"
-    assert list_shown(failsim.run(load(cluster, f"{{fault: unavailable, network: {name}}}"))) == shown
+    assert list_shown(run_once(load(cluster, f"{{fault: unavailable, network: {name}}}"))) == shown
 
 
 @pytest.mark.parametrize(("threshold", "warns"), [(4, True), (5, False), (8, False)])

@@ -10,6 +10,7 @@ import pytest
 import failsim
 from failsim.history import events
 from failsim.judge.verdict import Verdict
+from tests.support.runs import run_once
 
 CLUSTER = r"""scenario: A clause
 cluster:
@@ -36,7 +37,7 @@ KEY = r"HKLM\SOFTWARE\Contoso\Spooler"
 def run(*steps: str, profile: str | None = None, nodes: str = "NODE1, NODE2") -> Verdict:
     """Each step is a line of YAML's flow form, without its braces."""
     cluster = CLUSTER.replace("nodes: [NODE1, NODE2]", f"nodes: [{nodes}]")
-    return failsim.run(failsim.loads(cluster + "".join(f"  - {{{step}}}\n" for step in steps)), profile=profile)
+    return run_once(failsim.loads(cluster + "".join(f"  - {{{step}}}\n" for step in steps)), profile=profile)
 
 
 def found(verdict: Verdict, kind: type[Any]) -> list[Any]:
@@ -324,7 +325,7 @@ def test_key_creation_counts_as_a_write_only_without_values(tmp_path: Path) -> N
         "  - {do: reg import new.reg, as: imported}\n",
         r"  - {do: reg copy HKLM\SOFTWARE\New HKLM\SOFTWARE\Copy /s /f, as: copied}" + "\n",
     )
-    verdict = failsim.run(failsim.loads(CLUSTER + "".join(steps), folder=tmp_path))
+    verdict = run_once(failsim.loads(CLUSTER + "".join(steps), folder=tmp_path))
     made = {label: [(each.key, each.value) for each in verdict.writes[label]] for label in ("imported", "copied")}
     new, copy = r"HKLM\SOFTWARE\New", r"HKLM\SOFTWARE\Copy"
     assert made == {
@@ -338,6 +339,6 @@ def test_instant_arbitration_leaves_one_cluster() -> None:
     """Facts 79, 80: a node stops if another has the quorum disk, even during its regroup."""
     cluster = CLUSTER.replace("  groups:", "  timing: {arbitration_wait: 0s}\n  groups:", 1)
     cut = "  - {at: 5s, fault: partition, between: [[NODE1], [NODE2]]}\n"
-    verdict = failsim.run(failsim.loads(cluster + cut))
+    verdict = run_once(failsim.loads(cluster + cut))
     assert [(event.node, event.state) for event in found(verdict, events.NodeState)] == [("NODE1", "Down")]
     assert at(verdict) == ("Online", "NODE2")

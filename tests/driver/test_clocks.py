@@ -12,6 +12,7 @@ from failsim.scenario.model import Scenario
 from failsim.simulated.run import run
 from tests.cluster.policies import describe_history
 from tests.library import scenario
+from tests.support.runs import run_once
 
 FAILED = 1069
 
@@ -106,7 +107,7 @@ def test_skipping_heartbeats_preserves_history_with_clock_drift(drift: int) -> N
 
 
 def test_clock_skew_alone_sends_the_edit_to_the_wrong_node() -> None:
-    found = failsim.run(scenario("two-event-logs"))
+    found = run_once(scenario("two-event-logs"))
     read = next(each for each in found.history if isinstance(each, events.Command))
     assert [line.split()[1] for line in read.output.splitlines() if " 1069 " in line] == ["NODE1", "NODE2"]
     assert found.writes["edit"].cause is failsim.Cause.WRONG_NODE

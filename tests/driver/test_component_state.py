@@ -13,6 +13,7 @@ from failsim.history import events
 from failsim.simulated.run import start_run
 from tests.driver.small_cluster import EDIT, KEY, build, errors, run, script, times
 from tests.support.builder import do, fault
+from tests.support.runs import run_once
 
 SET_SHARE = r"Set-ClusterQuorum -FileShareWitness \\Other\w"
 SHARE = {"model": "NodeAndFileShareMajority", "witness": r"\\Files\w"}
@@ -117,9 +118,9 @@ def test_a_timer_of_zero_works_or_is_rejected(timer):
         scenario = build(*steps, release=release, nodes=["A", "B"], timing={timer: "0s"})
         if timer in PERIODS:
             with pytest.raises(failsim.ScenarioError, match="cannot be 0"):
-                failsim.run(scenario)
+                run_once(scenario)
         else:
-            assert times(failsim.run(scenario), events.Fault) == [10, 310]
+            assert times(run_once(scenario), events.Fault) == [10, 310]
 
 
 @pytest.mark.quick(one_in=2)

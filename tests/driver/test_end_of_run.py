@@ -4,8 +4,8 @@ import random
 
 import pytest
 
-import failsim
 from tests.smoke.tables import cluster, scenario, write_files
+from tests.support.runs import run_once
 
 EXPECT = "expect: {roles: {App: {online: true}}}"
 MINUTE = 60_000_000
@@ -32,7 +32,7 @@ def scripts(tmp_path, monkeypatch):
 def run(steps, until=None):
     text = f"steps: [{steps}]\n{EXPECT}\n" + (f"until: {until}" if until else "")
     write_files({"scenario.yaml": scenario(text, cluster(timing={"node_boot": "70min"}))})
-    return failsim.run("scenario.yaml")
+    return run_once("scenario.yaml")
 
 
 @pytest.mark.slow

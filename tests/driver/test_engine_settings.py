@@ -20,6 +20,7 @@ from failsim.scripts.runbook.options import ProcedureOptions
 from tests.library import ROOT
 from tests.support.builder import Data, do, fault, nodes
 from tests.support.clean_python import python
+from tests.support.runs import run_once
 
 KEY = r"HKLM\SOFTWARE\Contoso"
 CLUSTER = (
@@ -41,14 +42,14 @@ def build(setting: str, *steps: str | Data) -> Scenario:
 
 
 def outcome(setting: str, *steps: str | Data) -> str:
-    (write,) = failsim.run(build(setting, *steps)).writes["edit"]
+    (write,) = run_once(build(setting, *steps)).writes["edit"]
     return str(write.cause or write.fate)
 
 
 def test_history_lists_a_newer_setting_only_if_it_is_false() -> None:
     released = ["saves_on_change", "saves_on_offline", "saves_on_failure"]
-    assert list(failsim.run(build("", EDIT)).begin.engine) == released
-    assert list(failsim.run(build("resumes_monitoring", EDIT)).begin.engine) == [*released, "resumes_monitoring"]
+    assert list(run_once(build("", EDIT)).begin.engine) == released
+    assert list(run_once(build("resumes_monitoring", EDIT)).begin.engine) == [*released, "resumes_monitoring"]
 
 
 @pytest.mark.parametrize("command", [STOP, "cluster group Role /moveto:B"])
@@ -96,7 +97,7 @@ def test_explanations_name_the_setting() -> None:
         "resumes_monitoring": (*RECREATE, EDIT, STOP, START),
     }
     for setting, steps in lossy.items():
-        (write,) = failsim.run(build(setting, *steps)).writes["edit"]
+        (write,) = run_once(build(setting, *steps)).writes["edit"]
         assert f"({setting}: false)" in " ".join(write.why)
 
 
@@ -164,7 +165,7 @@ def test_run_error_with_another_setting_keeps_the_exit_code(tmp_path: Path, monk
             raise RunError("the simulation is stuck")
         return real_run(scenario, **settings)
 
-    real_run, file = api.run, tmp_path / "recreate.yaml"
+    real_run, file = run_once, tmp_path / "recreate.yaml"
     file.write_text(build("", *RECREATE, EDIT, STOP, START).text, encoding="utf-8")
     monkeypatch.setattr(api, "run", run_or_get_stuck)
     plain, verbose = (

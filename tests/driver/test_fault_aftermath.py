@@ -4,6 +4,7 @@ import pytest
 
 import failsim
 from failsim.history import events
+from tests.support.runs import run_once
 
 SECOND = 1_000_000
 SHARE = r"release: 2022, quorum: {model: NodeAndFileShareMajority, witness: '\\F\W'}"
@@ -22,7 +23,7 @@ def load(*steps, cluster=SHARE, nodes="A, B", resources=SERVICE, expect=""):
 
 
 def run(*steps, **settings):
-    return failsim.run(load(*steps, **settings))
+    return run_once(load(*steps, **settings))
 
 
 def list_joins(result):

@@ -6,6 +6,7 @@ import failsim
 from failsim.explore.check import check
 from failsim.history import events
 from failsim.history.notes import INEFFECTIVE_FAULT
+from tests.support.runs import run_once
 
 KILL = "fault: fail, resource: Pay"
 
@@ -21,7 +22,7 @@ def load(*steps, automatic=True, groups=("Pay",), more="", until="9min"):
 
 
 def run(*steps, **settings):
-    return failsim.run(load(*steps, **settings)).availability.roles["Pay"]
+    return run_once(load(*steps, **settings)).availability.roles["Pay"]
 
 
 def spans(role):
@@ -74,7 +75,7 @@ def test_killed_replica_is_no_failover_target_until_it_runs_again(node, lasts, i
 
 
 def test_all_groups_of_the_instance_fail_over():
-    roles = failsim.run(load(f"at: 10s, {KILL}", groups=("Pay", "Sales"))).availability.roles
+    roles = run_once(load(f"at: 10s, {KILL}", groups=("Pay", "Sales"))).availability.roles
     assert [roles[name].failovers for name in ("Pay", "Sales")] == [1, 1]
 
 
@@ -87,13 +88,13 @@ def test_an_instance_returns_with_the_last_kill_of_any_of_its_groups(group, node
 
 
 def test_killing_a_stopped_instance_warns():
-    result = failsim.run(load(f"at: 10s, {KILL}, node: B", f"at: 20s, {KILL}, node: B"))
+    result = run_once(load(f"at: 10s, {KILL}, node: B", f"at: 20s, {KILL}, node: B"))
     assert [note.key for note in result.scenario_notes if note.code == INEFFECTIVE_FAULT] == ["step 2"]
 
 
 def test_failure_rates_restart_the_killed_instance():
     scenario = load(more=f"failure_rates: [{{{KILL}, mtbf: 2d, repair: 10min}}]", until="20d")
-    result = failsim.run(scenario, seed=1)
+    result = run_once(scenario, seed=1)
     faults = [event for event in result.history if isinstance(event, events.Fault)]
     assert {fault.node for fault in faults} == {"A", "B"}
     assert [fault.node for fault in faults[::2]] == [fault.node for fault in faults[1::2]]

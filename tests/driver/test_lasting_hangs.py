@@ -3,6 +3,7 @@
 import pytest
 
 import failsim
+from tests.support.runs import run_once
 
 HANG = {"at": "1min", "fault": "hang", "resource": "Web"}
 REBOOT = {"at": "30min", "fault": "reboot", "node": "A"}
@@ -15,7 +16,7 @@ def service(*steps, expect, **settings):
 
 
 @pytest.mark.quick(one_in=3)
-@pytest.mark.parametrize("command", [failsim.run, failsim.check])
+@pytest.mark.parametrize("command", [run_once, failsim.check])
 @pytest.mark.parametrize(
     ("limit", "settings", "passed", "keys"),
     [
@@ -41,7 +42,7 @@ def test_a_pass_that_needs_the_restart_to_end_the_hang_says_so(command, limit, s
 )
 def test_a_lasting_hang_ends_with_its_time_or_with_a_reboot_of_its_node(steps, is_online):
     scenario = service(*steps, expect={"online": True}, restart_ends_hang=False, possible_owners=["A"])
-    assert failsim.run(scenario | {"until": "3h"}).passed is is_online
+    assert run_once(scenario | {"until": "3h"}).passed is is_online
 
 
 @pytest.mark.parametrize(
@@ -53,12 +54,12 @@ def test_a_restart_of_sql_server_does_not_end_a_lasting_hang(ends, hang, later, 
     cluster = CLUSTER | {"sql_server": sql, "groups": {"Web": {"resources": {"Web": {"restart_ends_hang": ends}}}}}
     steps = [HANG | hang, {"at": "65s", "on": "A", "do": "Restart-Service MSSQLSERVER -Force"}, *later]
     scenario = {"cluster": cluster, "steps": steps, "until": "3h", "expect": {"roles": {"Web": {"online": True}}}}
-    assert failsim.run(scenario).passed is is_online
+    assert run_once(scenario).passed is is_online
 
 
 @pytest.mark.parametrize("ends", [True, False])
 def test_a_group_that_has_failed_in_a_hang_waits_for_its_retry(ends):
     sql = {"version": 2019, "availability_group": "Web", "automatic_failover": False}
     cluster = CLUSTER | {"sql_server": sql, "groups": {"Web": {"resources": {"Web": {"restart_ends_hang": ends}}}}}
-    result = failsim.run({"cluster": cluster, "steps": [HANG | {"for": "30min"}], "until": "3h"})
+    result = run_once({"cluster": cluster, "steps": [HANG | {"for": "30min"}], "until": "3h"})
     assert result.availability.roles["Web"].downtime == 3_797_000_000

@@ -11,6 +11,7 @@ from msgspec.structs import replace
 import failsim
 from failsim.history.fates import Cause, Fate
 from tests.library import FILES, NAMES, ROOT, scenario, verdict_of
+from tests.support.runs import run_once
 
 
 @pytest.mark.parametrize("name", NAMES)
@@ -66,7 +67,7 @@ def test_the_library_reaches_every_fate_and_cause() -> None:
 def test_a_lesson_fails_without_its_cause(name: str, old: str, new: str, failure: str) -> None:
     """This includes the changes that the descriptions invite the reader to try."""
     text = (ROOT / "scenarios" / f"{name}.yaml").read_text(encoding="utf-8")
-    assert failure in "\n".join(failsim.run(failsim.variants(text=text.replace(old, new))[0]).failures)
+    assert failure in "\n".join(run_once(failsim.variants(text=text.replace(old, new))[0]).failures)
 
 
 def test_the_demo_is_the_librarys_own_scenario() -> None:
@@ -81,9 +82,9 @@ def test_titles_are_one_sentence_each_and_none_twice() -> None:
 
 
 def test_history_records_the_engine_settings() -> None:
-    begin = failsim.run(scenario("merely-conforming")).begin
+    begin = run_once(scenario("merely-conforming")).begin
     assert begin.engine == {"saves_on_change": False, "saves_on_offline": False, "saves_on_failure": False}
-    assert failsim.run(scenario("offline-edit")).begin.engine == {
+    assert run_once(scenario("offline-edit")).begin.engine == {
         **begin.engine,
         "saves_on_change": True,
         "saves_on_offline": True,
@@ -94,8 +95,8 @@ def test_mscs_keeps_writes_that_a_minimal_engine_loses() -> None:
     """The same steps, the switches aside: the gap between MUST and SHOULD (fact 5) is a change that is lost."""
     conforming, mscs = scenario("merely-conforming"), scenario("saves-on-change")
     assert [(step.act, step.when) for step in conforming.steps] == [(step.act, step.when) for step in mscs.steps]
-    assert [write.fate for name in (conforming, mscs) for write in failsim.run(name).writes] == [Fate.LOST, Fate.KEPT]
+    assert [write.fate for name in (conforming, mscs) for write in run_once(name).writes] == [Fate.LOST, Fate.KEPT]
     unfailing = replace(mscs.cluster, stated_engine={"saves_on_change": False})
-    assert [write.fate for write in failsim.run(replace(mscs, cluster=unfailing)).writes] == [Fate.KEPT], (
+    assert [write.fate for write in run_once(replace(mscs, cluster=unfailing)).writes] == [Fate.KEPT], (
         "saved at offline"
     )

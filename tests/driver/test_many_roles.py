@@ -11,6 +11,7 @@ import failsim
 from failsim.design.diagram import build_diagram
 from failsim.judge.outages.reasons import OutageExplainer
 from tests.support.builder import do, fault, nodes
+from tests.support.runs import run_once
 
 DRAIN = do("Suspend-ClusterNode A -Drain", at="10s")
 STEPS = {
@@ -40,7 +41,7 @@ def test_calls_are_linear_in_the_machines(steps):
     def count_calls(machines):
         scenario = load(machines, steps)
         with cProfile.Profile() as profile:
-            assert failsim.run(scenario).availability.roles
+            assert run_once(scenario).availability.roles
         return pstats.Stats(profile).total_calls
 
     count_calls(2)  # imports
@@ -53,7 +54,7 @@ def test_calls_are_linear_in_the_machines(steps):
 def test_history_equals_that_of_a_naive_run(steps, queues):
     scenario = load(6, steps)
     scenario = replace(scenario, cluster=replace(scenario.cluster, queues_migrations=queues), until=60_000_000)
-    assert failsim.run(scenario).history == failsim.run(scenario, naive=True).history
+    assert run_once(scenario).history == run_once(scenario, naive=True).history
 
 
 def test_an_outage_is_explained_once_and_on_demand(monkeypatch):
@@ -64,7 +65,7 @@ def test_an_outage_is_explained_once_and_on_demand(monkeypatch):
         return explain(self, role, *span)
 
     monkeypatch.setattr(OutageExplainer, "_explain", record)
-    role = failsim.run(load(4, "crash")).availability.roles["Role VM2"]
+    role = run_once(load(4, "crash")).availability.roles["Role VM2"]
     assert role.downtime > 0
     assert explained == []
 

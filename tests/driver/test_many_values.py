@@ -13,6 +13,7 @@ from failsim.report.console.scenario_result import show_scenario
 from failsim.report.console.terminal import console
 from failsim.report.markdown import markdown
 from tests.library import ROOT
+from tests.support.runs import run_once
 
 MANY = 300
 
@@ -33,7 +34,7 @@ def imported(folder: Path, *steps: str, many: int = MANY) -> failsim.Run:
     (folder / "printers.reg").write_text(f"Windows Registry Editor Version 5.00\n\n{key}\n{values}", encoding="utf-8")
     scenario = folder / "import.yaml"
     scenario.write_text(OFFLINE + "steps:\n" + "".join(f"  - {{{step}}}\n" for step in steps), encoding="utf-8")
-    return failsim.run(failsim.load(scenario))
+    return run_once(failsim.load(scenario))
 
 
 @pytest.fixture

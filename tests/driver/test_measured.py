@@ -13,6 +13,7 @@ from failsim.history import events
 from failsim.judge.verdict import Verdict
 from tests.library import ROOT
 from tests.support.builder import Data, do, fault, nodes
+from tests.support.runs import run_once
 
 KEY = r"HKLM\SOFTWARE\Contoso\Probe"
 CLUSTER = (
@@ -96,7 +97,7 @@ def test_key_recreated_by_import_is_not_saved(tmp_path) -> None:
     (tmp_path / "anew.reg").write_text(content.replace("HKLM", "HKEY_LOCAL_MACHINE"), encoding="utf-16")
     scenario = CLUSTER.steps(do("reg import anew.reg", at="20s", on="A", as_="v6"), MOVE)
     (tmp_path / "anew.yaml").write_text(scenario.to_yaml(), encoding="utf-8")
-    verdict = failsim.run(failsim.load(tmp_path / "anew.yaml"))
+    verdict = run_once(failsim.load(tmp_path / "anew.yaml"))
     assert str(tuple(verdict.writes["v6"])[-1].fate) in ("lost", "stranded")
     assert intent(verdict, "B") == "v5"
 

@@ -4,7 +4,7 @@ from itertools import permutations
 
 import pytest
 
-import failsim
+from tests.support.runs import run_once
 
 MACHINE = {"groups": {"App": {"owner": "A", "resources": {"VM": {"type": "Virtual Machine"}}}}}
 SERVICE = {"groups": {"App": {"owner": "A", "resources": {"Svc": {}}}}}
@@ -17,7 +17,7 @@ def replicas(*, automatic):
 
 def run(cluster, *steps):
     cluster = {"release": 2022, "nodes": ["A", "B", "C"], "quorum": {"model": "NodeMajority"}} | cluster
-    return failsim.run({"cluster": cluster, "steps": list(steps), "until": "30min"})
+    return run_once({"cluster": cluster, "steps": list(steps), "until": "30min"})
 
 
 def list_outages(result):

@@ -15,6 +15,7 @@ from failsim.history.jsonl import to_lines
 from failsim.simulated.run import run as run_as
 from tests.support.builder import Data, do, fault, nodes
 from tests.support.command_line import called
+from tests.support.runs import run_once
 
 CLUSTER = (
     nodes("NODE1", "NODE2")
@@ -36,7 +37,7 @@ def cluster(profile: str, *steps: Data) -> failsim.Scenario:
 @profiles
 def test_an_edit_is_undone_by_the_next_online(profile: str) -> None:
     scenario = cluster(profile, do(EDIT, at="1min", as_="edit"), do(ONLINE, at="2min"))
-    verdict = failsim.run(scenario)
+    verdict = run_once(scenario)
     assert verdict.begin.resources["Spooler"].state == "Offline"
     assert (verdict.writes["edit"].fate, verdict.writes["edit"].cause) == ("lost", "offline-edit")
     assert verdict.resources["Spooler"] == {"state": "Online", "node": "NODE1"}
@@ -63,8 +64,8 @@ def test_runbook_does_not_report_an_offline_edit_as_kept(
 
 @profiles
 def test_resource_stays_offline_across_moves_and_failovers(profile: str) -> None:
-    moved = failsim.run(cluster(profile, do(MOVE, at="1min")))
-    crashed = failsim.run(cluster(profile, fault("crash", "NODE1", at="1min")))
+    moved = run_once(cluster(profile, do(MOVE, at="1min")))
+    crashed = run_once(cluster(profile, fault("crash", "NODE1", at="1min")))
     for verdict in (moved, crashed):
         assert verdict.resources["Spooler"] == {"state": "Offline", "node": "NODE2"}
         assert verdict.resources["Web"] == {"state": "Online", "node": "NODE2"}
@@ -96,7 +97,7 @@ def test_edit_equal_to_an_unread_image_has_unknown_fate(profile: str, node: str,
     """The scenario says what the nodes have, not what the checkpoint holds."""
     same = EDIT.replace("8080", "80")
     steps = (do(line, at=f"{number}min") for number, line in enumerate(then, 2))
-    verdict = failsim.run(cluster(profile, do(same, at="1min", on=node, as_="edit"), *steps))
+    verdict = run_once(cluster(profile, do(same, at="1min", on=node, as_="edit"), *steps))
     edit = verdict.writes["edit"]
     assert edit.fate == "unknown"
     assert any("collect the cluster again" in sentence for sentence in edit.why)
@@ -106,10 +107,10 @@ def test_edit_equal_to_an_unread_image_has_unknown_fate(profile: str, node: str,
 @profiles
 def test_value_set_while_online_has_a_known_fate(profile: str) -> None:
     same = EDIT.replace("8080", "80")
-    verdict = failsim.run(cluster(profile, do(ONLINE, at="1min"), do(same, at="2min", as_="edit")))
+    verdict = run_once(cluster(profile, do(ONLINE, at="1min"), do(same, at="2min", as_="edit")))
     assert verdict.writes["edit"].fate == "kept"
     again = cluster(profile, do(ONLINE, at="1min"), do(same, at="2min", on="NODE2", as_="edit"))
-    assert failsim.run(again).writes["edit"].fate == "unknown", "NODE1 has what was restored, which nobody has read"
+    assert run_once(again).writes["edit"].fate == "unknown", "NODE1 has what was restored, which nobody has read"
 
 
 @profiles
@@ -118,7 +119,7 @@ def test_write_equal_to_an_unread_image_is_saved_during_another_save(profile: st
     other = EDIT.replace("Port", "Max")
     same = EDIT.replace("8080", "80")
     steps = (do(ONLINE), do(other, at="+10s"), do(same, at="+100ms", as_="same"))
-    verdict = failsim.run(cluster(profile, *steps))
+    verdict = run_once(cluster(profile, *steps))
     saves = [each.writes for each in verdict.history if isinstance(each, events.Saved)]
     assert saves[:2] == [(1,), (1, 2)]
     assert verdict.writes["same"].fate == "kept"

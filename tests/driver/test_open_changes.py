@@ -2,7 +2,7 @@
 
 import pytest
 
-import failsim
+from tests.support.runs import run_once
 
 REG, KEY = r"HKLM\SOFTWARE\R", r"HKLM:\SOFTWARE\R"
 SET, ADD, OTHER = f"Set-ItemProperty {KEY} Port 81", f"reg add {REG} /v Port /d 81 /f", f"reg add {REG} /v X /d 1 /f"
@@ -10,7 +10,7 @@ SET, ADD, OTHER = f"Set-ItemProperty {KEY} Port 81", f"reg add {REG} /v Port /d 
 
 def run(shell, script):
     groups = {"G": {"resources": {"R": {"checkpoints": [r"SOFTWARE\R"]}}}}
-    return failsim.run(
+    return run_once(
         {
             "cluster": {"release": 2022, "nodes": ["A", "B"], "groups": groups},
             "registry": {"all": {REG: {"Port": 80, "Mode": 1}}},

@@ -4,8 +4,8 @@ from __future__ import annotations
 
 import pytest
 
-import failsim
 from tests.support.builder import Data, do, fault, nodes
+from tests.support.runs import run_once
 
 CLUSTER = nodes("A", "B", "C", "D").resource("App Group", "App", type="Generic Application").having(until="5min")
 FAILS = [fault("crash", "A", at="10s")]
@@ -16,7 +16,7 @@ RESOURCE_FAILS = [fault("fail", resource="App", at=f"{at}s") for at in (10, 20, 
 
 def owners(steps: list[Data], preferred: list[str] | None = None, seeds: int = 16) -> set[str]:
     scenario = CLUSTER.role("App Group", preferred_owners=preferred).steps(*steps).load()
-    return {failsim.run(scenario, seed=seed).resources["App"]["node"] for seed in range(seeds)}
+    return {run_once(scenario, seed=seed).resources["App"]["node"] for seed in range(seeds)}
 
 
 @pytest.mark.parametrize("steps", [FAILS, MOVES], ids=["its node fails", "it is moved"])

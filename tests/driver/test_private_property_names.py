@@ -2,7 +2,7 @@
 
 import pytest
 
-import failsim
+from tests.support.runs import run_once
 
 LEVEL = "FailureConditionLevel"
 FAILURE = {"fault": "fail", "resource": "Res"}
@@ -35,5 +35,5 @@ def test_the_spelling_of_the_first_command_does_not_matter(case, spell):
     commands = [f"Get-ClusterResource Res | Set-ClusterParameter {each}" for each in (spell(first), *others)]
     commands += ("Stop-ClusterResource Res", "Start-ClusterResource Res")
     steps = [*({"do": command} for command in commands), {"at": "50s", **fault}]
-    run = failsim.run({"cluster": cluster, "steps": steps, "until": "300s"})
+    run = run_once({"cluster": cluster, "steps": steps, "until": "300s"})
     assert run.availability.roles["App"].online is survives

@@ -2,10 +2,10 @@
 
 import pytest
 
-import failsim
 from failsim.history import events
 from tests.driver.small_cluster import errors, outages, run, state, times
 from tests.support.builder import do, fault
+from tests.support.runs import run_once
 
 SLOW = {"resource_online": "3s", "resource_offline": "3s"}
 MOVE = "Move-ClusterGroup H -Node B"
@@ -49,6 +49,6 @@ def test_stopping_a_primary_has_no_later_reply_but_its_step_waits():
     sql_server = {"version": 2019, "availability_group": "App", "replicas": replicas}
     cluster = {"release": 2022, "nodes": ["A", "B", "C"], "timing": SLOW, "sql_server": sql_server}
     step = do(["Stop-Service MSSQLSERVER -Force", "Get-ClusterNode"], at="10s", on="A")
-    result = failsim.run({"cluster": cluster, "steps": [step]})
+    result = run_once({"cluster": cluster, "steps": [step]})
     assert times(result, events.Command) == [10, 13]
     assert times(result, events.Completed) == []

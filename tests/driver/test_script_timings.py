@@ -2,10 +2,10 @@
 
 import pytest
 
-import failsim
 from failsim.history import events
 from tests.driver.small_cluster import EDIT, SECOND, build, moves, run, script, times
 from tests.support.builder import fault
+from tests.support.runs import run_once
 
 STOP = "Stop-ClusterResource Base"
 MARK = r"reg add HKLM\SOFTWARE\Mark /v Done /f"
@@ -108,7 +108,7 @@ def test_skipping_lossy_heartbeats_preserves_the_history():
         fault("freeze", "B", at="760.5s", for_="2s"),
     )
     scenario = build(*steps, nodes=["A", "B"], timing={"heartbeats_missed": 4}, until="15min")
-    fast, naive = (failsim.run(scenario, seed=1, naive=naive) for naive in (False, True))
+    fast, naive = (run_once(scenario, seed=1, naive=naive) for naive in (False, True))
     assert max(times(fast, events.Regroup)) > 700
     assert fast.history == naive.history
 

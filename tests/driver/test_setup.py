@@ -16,6 +16,7 @@ from failsim.history.jsonl import from_lines, to_lines
 from failsim.judge.verdict import Verdict
 from failsim.registry import KeyPath, KeyTree, Value, write_hive
 from tests.commands.examples import BASE, OFF
+from tests.support.runs import run_once
 
 GROUP = "Print Group"
 
@@ -36,7 +37,7 @@ def step(line: str) -> str:
 
 def run(*steps: str) -> Verdict:
     """Their result, which must also follow from the history alone."""
-    verdict = failsim.run(failsim.loads(text("reg query HKLM\\SOFTWARE", *steps)))
+    verdict = run_once(failsim.loads(text("reg query HKLM\\SOFTWARE", *steps)))
     assert from_lines(to_lines(verdict.history)) == verdict.history
     return verdict
 
@@ -206,7 +207,7 @@ RESTORE = "reg restore HKLM\\SOFTWARE\\Contoso\\Ports saved.hiv"
 
 def test_a_hive_beside_the_scenario_is_restored(tmp_path: Path) -> None:
     (tmp_path / "saved.hiv").write_bytes(write_hive(HIVE))
-    verdict = failsim.run(failsim.loads(text(f"restored <- {RESTORE}"), folder=tmp_path))
+    verdict = run_once(failsim.loads(text(f"restored <- {RESTORE}"), folder=tmp_path))
     key = KeyPath.parse("SOFTWARE\\Contoso\\Ports")
     assert verdict.reading.ledger.nodes["NODE1"].tree.at(key) == HIVE
     assert len(verdict.writes["restored"]) == 1
@@ -223,7 +224,7 @@ def test_invalid_hive_file_is_rejected_with_its_location(tmp_path: Path, data: b
 def test_fault_records_its_duration_and_slow_disk_its_delay() -> None:
     slow = "  - fault: quorum-slow\n    by: {between: [1s, 2s]}\n    for: {between: [10s, 20s]}\n"
     for seed, by in ((None, "1s"), (3, None)):
-        verdict = failsim.run(failsim.loads(f"{BASE}steps:\n{slow}"), seed=seed)
+        verdict = run_once(failsim.loads(f"{BASE}steps:\n{slow}"), seed=seed)
         begun, ended = happened(verdict, events.Fault)
         assert begun.parameters["for"] == "10s to 20s"  # type: ignore[union-attr]
         assert by is None or begun.parameters["by"] == by  # type: ignore[union-attr]

@@ -8,6 +8,7 @@ import failsim
 from failsim.history import events
 from failsim.report.next_step import suggest_next_step
 from failsim.scenario.notes import list_notes
+from tests.support.runs import run_once
 
 ROLE = "SQL Server (MSSQLSERVER)"
 HANG, HANG_GROUP, HANG_APP = (f"fault: hang, resource: {name}" for name in ("SQL Server", "Pay", "App"))
@@ -33,7 +34,7 @@ def load(cluster, *steps, more=""):
 
 
 def run(cluster, *steps, more=""):
-    return failsim.run(load(cluster, *steps, more=more))
+    return run_once(load(cluster, *steps, more=more))
 
 
 def expiries(result):
@@ -88,7 +89,7 @@ def test_run_says_that_an_assumption_decided(lasts, node, kinds):
 @pytest.mark.parametrize(("fault", "is_noted"), [("fail", True), ("unavailable", True), ("hang", False)])
 def test_database_health_is_noted(fault, is_noted):
     scenario = load(group(), f"at: 10s, fault: {fault}, resource: Pay")
-    assert any("DB_FAILOVER" in note.text for note in failsim.run(scenario).scenario_notes) == is_noted
+    assert any("DB_FAILOVER" in note.text for note in run_once(scenario).scenario_notes) == is_noted
 
 
 def test_end_of_a_hang_does_not_revive_a_dead_process():
@@ -193,7 +194,7 @@ def test_role_returns_after_a_failed_move_that_waited_for_a_hung_start():
         "at: 20s, do: Move-ClusterGroup Role -Node B",
         "at: 30s, fault: crash, node: B",
     )
-    assert all(role(failsim.run(scenario, seed=seed)).online for seed in range(8))
+    assert all(role(run_once(scenario, seed=seed)).online for seed in range(8))
 
 
 def test_restart_of_a_group_does_not_end_the_hang_of_its_instance():
@@ -260,7 +261,7 @@ def test_secondary_is_unsynchronized_after_the_session_timeout(fault, seconds, e
 def test_check_finds_the_longest_outage_of_seeded_runs(cluster, name, stall):
     step = f"at: 12s, {stall}"
     scenario = load(cluster, step)
-    longest = max(role(failsim.run(scenario, seed=seed)).downtime for seed in range(12)) // 1000
+    longest = max(role(run_once(scenario, seed=seed)).downtime for seed in range(12)) // 1000
     for limit, passed in (longest - 1, False), (longest + 30_000, True):
         expect = f"expect: {{roles: {{{name}: {{max_downtime: {limit}ms}}}}}}"
         assert failsim.check(load(cluster, step, more=expect)).passed is passed

@@ -5,6 +5,7 @@ import pytest
 import failsim
 from failsim.history import events
 from failsim.report.result_summary import summarize_run
+from tests.support.runs import run_once
 
 APP = "groups: {G: {resources: {R: {}}}}"
 PARTITION = "{at: 10s, fault: partition, between: [[A], [B, C]], for: 25s}"
@@ -13,7 +14,7 @@ SET_REPLICA = "Set-DbaAgReplica -SqlInstance A -AvailabilityGroup Pay -Replica C
 
 def run(cluster, *steps):
     text = f"cluster: {{release: 2022, nodes: [A, B, C], {cluster}}}\nsteps: [{', '.join(steps)}]\nuntil: 3min"
-    return failsim.run(failsim.loads(text))
+    return run_once(failsim.loads(text))
 
 
 def said(cluster, *steps):

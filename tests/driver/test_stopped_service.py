@@ -4,6 +4,7 @@ import pytest
 
 import failsim
 from tests.support.builder import do, nodes
+from tests.support.runs import run_once
 
 SHOP = nodes("A", "B", release=2022).checkpoint("Shop", "Till", r"SOFTWARE\Shop", Port=80)
 STOP = "Stop-Service Till"
@@ -46,7 +47,7 @@ def test_a_stored_answer_still_applies():
 
 @pytest.mark.slow
 def test_seeds_draw_both_timings():
-    assert {failsim.run(SURVIVES, seed=seed).passed for seed in range(8)} == {True, False}
+    assert {run_once(SURVIVES, seed=seed).passed for seed in range(8)} == {True, False}
 
 
 @pytest.mark.slow

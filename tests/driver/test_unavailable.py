@@ -10,6 +10,7 @@ from failsim.explore.check import check
 from failsim.explore.checker.failure_reduction import may_find_dead_process
 from failsim.explore.checker.slicing_plan import plan_slice
 from failsim.history import events
+from tests.support.runs import run_once
 
 WEB = {"fault": "unavailable", "resource": "Web"}
 ONLINE = {"roles": {"G": {"online": True}}}
@@ -27,7 +28,7 @@ def document(*steps: dict[str, Any], groups: dict[str, Any] | None = None, **mor
 
 
 def test_the_outage_names_each_node_on_which_the_resource_could_not_run() -> None:
-    verdict = failsim.run(document({"at": "10s", **WEB, "node": ["A", "B"]}, until="1min"))
+    verdict = run_once(document({"at": "10s", **WEB, "node": ["A", "B"]}, until="1min"))
     (outage,) = verdict.availability.roles["G"].outages
     assert outage.reason.startswith("Web was unavailable on A at 10 s, then Web was unavailable on B at ")
     assert outage.end is None
@@ -35,7 +36,7 @@ def test_the_outage_names_each_node_on_which_the_resource_could_not_run() -> Non
 
 def test_a_failover_before_the_last_failure_is_not_named_as_the_recovery() -> None:
     steps = {"at": "1s", **WEB, "node": "B", "for": "2min"}, {"at": "10s", "fault": "crash", "node": "A"}
-    (outage,) = failsim.run(document(*steps, until="15min")).availability.roles["G"].outages
+    (outage,) = run_once(document(*steps, until="15min")).availability.roles["G"].outages
     assert outage.end is not None
     assert outage.reason.endswith("(RetryPeriodOnFailure)")
 
@@ -66,7 +67,7 @@ def test_it_may_happen(node: str, fails: bool) -> None:
 
 def test_each_node_has_its_own_failure_rate() -> None:
     rate = {**WEB, "node": "each", "mtbf": "10h", "repair": "1h"}
-    history = failsim.run(document(failure_rates=[rate], until="100h"), seed=1).history
+    history = run_once(document(failure_rates=[rate], until="100h"), seed=1).history
     blockers = {event.blocker for event in history if isinstance(event, events.ProcessEnded)}
     assert blockers - {None} == {events.Blocker("resource", "Web", node) for node in "AB"}
 
@@ -86,7 +87,7 @@ def test_the_search_keeps_the_roles_on_unavailable_storage() -> None:
 
 @pytest.mark.parametrize(("target", "is_noted"), [({"resource": "Web"}, False), ({"network": "Public"}, True)])
 def test_heartbeats_are_an_assumption_only_for_a_network(target: dict[str, str], is_noted: bool) -> None:
-    notes = failsim.run(document({"fault": "unavailable", **target})).scenario_notes
+    notes = run_once(document({"fault": "unavailable", **target})).scenario_notes
     assert any("missed heartbeats" in note.text for note in notes) is is_noted
 
 

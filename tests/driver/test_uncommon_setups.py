@@ -11,6 +11,7 @@ from failsim.history import events
 from failsim.history.account import Entry, Location, Status
 from failsim.judge.tracking.monitor import monitor_history
 from failsim.scenario.wrong_file_hints import suggest_command
+from tests.support.runs import run_once
 
 KEY = r"HKLM\SOFTWARE\App"
 EDIT = {"at": "1s", "on": "A", "do": [f"reg delete {KEY} /v Old /f", f"reg add {KEY} /v New /d 2 /f"]}
@@ -25,7 +26,7 @@ def run(*steps, holder="App", **settings):
     resources[holder]["checkpoints"] = [r"SOFTWARE\App"]
     cluster = {"nodes": ["A", "B"], "release": 2019, "groups": {"Role": {"resources": resources}}, **settings}
     registry = {"all": {KEY: {"Old": 1}, rf"{KEY}\Session": {"volatile": True}}}
-    return failsim.run(failsim.loads(json.dumps({"cluster": cluster, "registry": registry, "steps": steps})))
+    return run_once(failsim.loads(json.dumps({"cluster": cluster, "registry": registry, "steps": steps})))
 
 
 def test_a_deletion_beside_a_volatile_key_is_saved():

@@ -7,6 +7,7 @@ import pytest
 import failsim
 from failsim.history import events
 from tests.support.builder import Draft, fault, nodes
+from tests.support.runs import run_once
 
 
 def rejoining(release: str, owner: str) -> Draft:
@@ -39,7 +40,7 @@ RESTART = "  - {at: 40s, fault: stop-service, node: N1, for: 10s}\n"
 
 @pytest.mark.parametrize("scenario", [WITNESS, WITNESS + RESTART], ids=["same cluster", "formed again"])
 def test_witness_failure_is_detected_before_the_retry_after_an_earlier_failure(scenario: str) -> None:
-    run = failsim.run(failsim.loads(scenario))
+    run = run_once(failsim.loads(scenario))
     assert 100_000_000 < run.availability.quorum_losses[-1].start <= 105_000_000
     assert not run.availability.roles["Role"].online
 
@@ -54,7 +55,7 @@ steps:
   - {at: 2s, do: cluster resource Disk /offline}
 until: 10min
 """
-    history = failsim.run(failsim.loads(scenario)).history
+    history = run_once(failsim.loads(scenario)).history
     last_states = {each.resource: each.state for each in history if isinstance(each, events.ResourceState)}
     assert not [name for name, state in last_states.items() if "Pending" in state]
 

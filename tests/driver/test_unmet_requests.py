@@ -5,6 +5,7 @@ import json
 import pytest
 
 import failsim
+from tests.support.runs import run_once
 
 KEY = r"HKLM\SOFTWARE\R"
 
@@ -21,7 +22,7 @@ registry: {{all: {{{KEY}: {{Port: 80, Arg1: x}}}}}}
 steps: [{{at: 10s, on: {node}, shell: {shell}, script: {script}}}, {then}]
 expect: {{changes: survive}}
 """
-    return failsim.run(failsim.loads(text))
+    return run_once(failsim.loads(text))
 
 
 @pytest.mark.parametrize(("node", "passed"), [("A", True), ("B", False)])

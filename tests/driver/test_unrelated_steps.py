@@ -4,9 +4,9 @@ import random
 
 import pytest
 
-import failsim
 from failsim.history import events
 from tests.smoke.tables import CLOUD_WITNESS, SERVICE, app, cluster, sql_cluster
+from tests.support.runs import run_once
 
 KEY = r"HKLM\SOFTWARE\App"
 SURVIVE = {"changes": "survive"}
@@ -19,7 +19,7 @@ EDIT = {"do": f"reg add {KEY} /v Port /t REG_DWORD /d 81 /f", "on": "A"}
 def test_a_failed_start_fails_a_procedure_whatever_follows_it(command, after):
     broken = {"owner": "A", "resources": {"X": {"state": "Offline", "properties": {"RestartAction": 0}}}}
     steps = [{"fault": "unavailable", "resource": "X"}, EDIT, {"do": command}, *after]
-    result = failsim.run(cluster(groups=app(Svc=SERVICE) | {"G": broken}) | {"steps": steps, "expect": SURVIVE})
+    result = run_once(cluster(groups=app(Svc=SERVICE) | {"G": broken}) | {"steps": steps, "expect": SURVIVE})
     assert result.passed is False
     assert "ERROR_RESOURCE_FAILED" in result.reasons[0]
 
@@ -27,7 +27,7 @@ def test_a_failed_start_fails_a_procedure_whatever_follows_it(command, after):
 @pytest.mark.slow
 def test_two_deletions_of_the_same_values_may_overlap():
     delete = {"at": "1s", "do": f"reg delete {KEY} /va /f", "on": "A"}
-    result = failsim.run(cluster(timing={"registry_write": "10ms"}) | {"steps": [delete, delete]})
+    result = run_once(cluster(timing={"registry_write": "10ms"}) | {"steps": [delete, delete]})
     deleted = {event.value for event in result.history if isinstance(event, events.Write)}
     assert deleted == {"Port", "Workers"}
 
@@ -41,5 +41,5 @@ def test_the_operator_fails_over_to_a_replica_that_is_not_leaving(seed):
     replicas = {"availability_group": "App", "automatic_failover": False}
     stop = {"at": f"{draw.randint(200, 290)}s", "do": f"Stop-ClusterNode {leaving}"}
     scenario = {"operator": {"responds_in": "5min"}, "steps": [{"fault": "crash", "node": "A"}, stop], "until": "20min"}
-    result = failsim.run(sql_cluster("ABC", replicas, groups=slow, quorum=CLOUD_WITNESS) | scenario)
+    result = run_once(sql_cluster("ABC", replicas, groups=slow, quorum=CLOUD_WITNESS) | scenario)
     assert (result.resources["App"]["node"], result.resources["App"]["state"]) == (staying, "Online")

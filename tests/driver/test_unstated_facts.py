@@ -6,6 +6,7 @@ import pytest
 
 import failsim
 from failsim.judge.verdict import Verdict
+from tests.support.runs import run_once
 
 KEY = r"HKLM\SOFTWARE\Otter\Billing"
 SERVICE = r"checkpoints: ['SOFTWARE\Otter\Billing']"
@@ -15,7 +16,7 @@ def run(file: str, text: str, resource: str = SERVICE, release: str = "2019") ->
     groups = f"{{Billing: {{resources: {{Biller: {{{resource}}}}}}}}}"
     cluster = f"cluster: {{release: {release}, nodes: [A1, B1], groups: {groups}}}\n"
     registry = f"registry: {{all: {{'{KEY}': {{Threads: 4}}}}}}\n"
-    return failsim.run(failsim.runbook(file, failsim.loads(cluster + registry), text=text))
+    return run_once(failsim.runbook(file, failsim.loads(cluster + registry), text=text))
 
 
 @pytest.mark.slow

@@ -31,6 +31,7 @@ from failsim.explore.runs.outcome import SweepJob
 from failsim.explore.sweep import Share, Sweep
 from failsim.history.jsonl import digest
 from tests.library import NAMES, ROOT, scenario
+from tests.support.runs import run_once
 
 OLDEST = (3, 14)
 """The oldest Python that failsim supports."""
@@ -129,7 +130,7 @@ def made(picks: Iterable[Pick]) -> Digests:
 
 
 def _seeded(pick: Pick) -> str:
-    return digest(failsim.run(scenario(pick.name), seed=pick.seed).history)
+    return digest(run_once(scenario(pick.name), seed=pick.seed).history)
 
 
 def _repeated(pick: Pick) -> str:

@@ -26,6 +26,7 @@ from failsim.scenario.model import Scenario
 from tests import sizes
 from tests.explore.attack import ODD, made, scenario_seed
 from tests.support.disaster_recovery import add_disaster_recovery, has_distant_copy
+from tests.support.runs import run_once
 
 SECOND = 1_000_000
 STOP, START = {"do": "Stop-ClusterGroup Billing"}, {"do": "Start-ClusterGroup Billing"}
@@ -61,7 +62,7 @@ def worst_downtime(*steps: Any, **more: Any) -> int:
 
 
 def downtime(*steps: Any) -> int:
-    return failsim.run(scenario(*steps)).availability.roles["Billing"].downtime
+    return run_once(scenario(*steps)).availability.roles["Billing"].downtime
 
 
 def test_the_worst_downtime_is_at_the_far_end_of_a_range() -> None:
@@ -91,7 +92,7 @@ def test_timers_with_ranges_add_up_over_a_rolling_patch() -> None:
         for at, node in ((30, "B"), (60, "C"), (90, "A"))
     ]
     timing = {"resource_online": {"between": ["2s", "8s"]}, "resource_offline": {"between": ["1s", "3s"]}}
-    slowest = failsim.run(scenario(*moves, timing={"resource_online": "8s", "resource_offline": "3s"}))
+    slowest = run_once(scenario(*moves, timing={"resource_online": "8s", "resource_offline": "3s"}))
     assert worst_downtime(*moves, timing=timing) == slowest.availability.roles["Billing"].downtime
 
 
@@ -157,7 +158,7 @@ def test_the_longest_downtime_is_the_maximum_over_the_zone(seed: int) -> None:
 
 def test_a_sweep_has_the_distribution_of_its_runs() -> None:
     swept = failsim.sweep(loaded := scenario(CRASH, expect=limit(SECOND)), seeds=20, jobs=1)
-    each = sorted(failsim.run(loaded, seed=seed).availability.roles["Billing"].downtime for seed in range(20))
+    each = sorted(run_once(loaded, seed=seed).availability.roles["Billing"].downtime for seed in range(20))
     role = swept.availability.roles["Billing"]
     assert (role.minimum, role.median, role.p95, role.maximum) == (each[0], each[9], each[18], each[19])
     assert failsim.replay(role.worst_replay).availability.roles["Billing"].downtime == role.maximum
@@ -269,7 +270,7 @@ def compare(seed: int, branches: int = 300) -> bool:
         plain = failsim.loads(json.dumps(found))
     except failsim.ScenarioError:
         return False
-    runs = [failsim.run(plain, seed=each).availability for each in range(8)]
+    runs = [run_once(plain, seed=each).availability for each in range(8)]
     # Limits that the sample just meets are the hardest to decide.
     slack = draw.choice((0, 5, 99))
     roles = {

@@ -26,6 +26,7 @@ from failsim.scenario.model import At, Scenario
 from tests import sizes
 from tests.library import ROOT, scenario
 from tests.reference.timeline import generate, to_yaml
+from tests.support.runs import run_once
 
 GOLDEN = ROOT / "reports" / "verdicts" / "scenarios"
 GOES = re.compile(r"^\S.*: (?:lost|stranded|unknown)\b", re.MULTILINE)
@@ -48,10 +49,8 @@ WITHOUT_AT_MOST = 0.01
 def fates(plan: Scenario, label: str, cure: SmallestFix, seed: int | None = None) -> set[Fate]:
     """The outcome of the lost changes in an ordinary run of the changed procedure."""
     policy = None if cure.change.policy is None else str(cure.change.policy)
-    lost = {
-        (write.key, write.value) for write in failsim.run(plan, seed=seed).writes[label] if write.fate in LOSS_FATES
-    }
-    found = failsim.run(cure.scenario, policy=policy).writes[label]
+    lost = {(write.key, write.value) for write in run_once(plan, seed=seed).writes[label] if write.fate in LOSS_FATES}
+    found = run_once(cure.scenario, policy=policy).writes[label]
     return {write.fate for write in found if (write.key, write.value) in lost}
 
 
@@ -76,7 +75,7 @@ def test_proposed_time_is_at_the_boundary(name: str) -> None:
     assert cure is not None
     assert cure.change.at is not None
     (index,) = (number for number, step in enumerate(cure.scenario.steps) if step.label == label)
-    nearer = cure.change.at + (1 if cure.change.at < failsim.run(plan).writes[label]._representative.at else -1)
+    nearer = cure.change.at + (1 if cure.change.at < run_once(plan).writes[label]._representative.at else -1)
     steps = list(cure.scenario.steps)
     steps[index] = replace(steps[index], when=At(nearer))
     assert failsim.check(cure.scenario).writes[label].always == "kept"
@@ -120,7 +119,7 @@ def test_blame_uses_the_run_of_the_given_seed() -> None:
     assert {} in found.values()
     for seed, cures in found.items():
         for label, cure in cures.items():
-            assert failsim.run(plan, seed=seed).writes[label].fate is Fate.LOST
+            assert run_once(plan, seed=seed).writes[label].fate is Fate.LOST
             assert cure is not None
             assert fates(plan, label, cure, seed) == {Fate.KEPT}
 
@@ -161,9 +160,9 @@ def test_incompletely_checked_fix_is_not_called_verified() -> None:
 
 def test_advice_has_a_caveat_if_it_depends_on_timing() -> None:
     """The service may be taken offline while the advice is being typed; in a scenario with one schedule it cannot."""
-    caveat = failsim.run(failsim.loads(WINDOW)).writes["edit"].advised.caveat
+    caveat = run_once(failsim.loads(WINDOW)).writes["edit"].advised.caveat
     assert caveat.startswith("works with this timing, but not with every timing")
-    assert "schedule" not in failsim.run(scenario("offline-edit")).writes["edit"].advised.caveat
+    assert "schedule" not in run_once(scenario("offline-edit")).writes["edit"].advised.caveat
 
 
 @pytest.mark.slow
@@ -182,7 +181,7 @@ def test_fix_that_keeps_the_service_online_is_preferred() -> None:
     cure = failsim.blame(scenario("saves-only-at-offline"))["jobs"]
     assert cure is not None
     assert cure.costs == ()
-    assert failsim.run(cure.scenario).resources["Spooler"]["state"] == "Online"
+    assert run_once(cure.scenario).resources["Spooler"]["state"] == "Online"
 
 
 def opened(plan: Scenario, number: int) -> Scenario:

@@ -8,6 +8,7 @@ from click.testing import CliRunner
 import failsim
 from failsim.cli import main
 from failsim.driver.core.witness_holder import list_holders
+from tests.support.runs import run_once
 
 SHARE = {"model": "NodeAndFileShareMajority", "witness": r"\\VAULT\Vote"}
 SPLIT = {"at": "1min", "fault": "partition", "between": [["A"], ["B"]]}
@@ -40,7 +41,7 @@ def test_a_placed_witness_decides_the_split(way, node):
         "group": scenario(SPLIT, groups={"Cluster Group": core | {"owner": node}}),
         "step": scenario(move, SPLIT, groups={"Cluster Group": core | {"owner": other}}),
     }[way]
-    run = failsim.run(placed)
+    run = run_once(placed)
     assert (run.passed, run.chances) == (node == "A", ())
     assert failsim.check(placed).passed is (node == "A")
 
@@ -49,7 +50,7 @@ def test_a_placed_witness_decides_the_split(way, node):
 def test_a_step_places_the_witness_wherever_it_started(node):
     move = {"at": "10s", "do": f"Move-ClusterGroup 'Cluster Group' -Node {node}"}
     placed = scenario(move, SPLIT, groups={"Cluster Group": {"resources": {"Cluster Name": {}}}})
-    assert [failsim.run(placed, choices={"witness-holder/1": each}).passed for each in (0, 1)] == [node == "A"] * 2
+    assert [run_once(placed, choices={"witness-holder/1": each}).passed for each in (0, 1)] == [node == "A"] * 2
 
 
 @pytest.mark.slow
@@ -57,7 +58,7 @@ def test_either_side_can_notice_first():
     """The holder has crashed, so the first of the two others to challenge wins the disk."""
     steps = SPLIT | {"between": [["A", "C"], ["B"]]}, {"at": "1min", "fault": "crash", "node": "C"}
     contested = scenario(*steps, nodes="ABC", quorum={"model": "DiskOnly", "witness_owner": "C"})
-    run = failsim.run(contested)
+    run = run_once(contested)
     (chance,) = run.chances
     assert (chance.kind, failsim.replay(chance.replay).passed) == ("notices-first", not run.passed)
     assert failsim.check(contested).passed is False
@@ -79,7 +80,7 @@ def test_a_certain_result_is_not_chance(crashed, always, sometimes):
     certain = scenario({"at": "30s", "fault": "crash", "node": crashed}, expect={"quorum": "kept"})
     found = failsim.check(certain).availability.keeps_quorum
     assert (found.always, found.sometimes) == (always, sometimes)
-    assert failsim.run(certain).chances == ()
+    assert run_once(certain).chances == ()
 
 
 def test_a_procedure_has_one_holder():
@@ -117,7 +118,7 @@ def test_check_reports_a_loss_without_a_label():
     assert list(failsim.check(scenario(*steps)).unlabeled) == ["a change by step 1 is lost (offline-edit)"]
 
 
-@pytest.mark.parametrize("analyze", [failsim.run, failsim.check, lambda each: failsim.sweep(each, seeds=1, jobs=1)])
+@pytest.mark.parametrize("analyze", [run_once, failsim.check, lambda each: failsim.sweep(each, seeds=1, jobs=1)])
 def test_the_truth_of_a_result_warns(analyze):
     failing = analyze(scenario(expect={"quorum": "lost"}))
     with pytest.warns(UserWarning, match=r"'\.passed'") as caught:

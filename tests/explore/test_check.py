@@ -26,6 +26,7 @@ from failsim.simulated.run import run
 from tests import sizes
 from tests.explore.open_times import CASES, NARROW, made, write
 from tests.library import NAMES, ROOT, scenario
+from tests.support.runs import run_once
 
 
 def outcome_of(leaf: Leaf) -> Outcome:
@@ -169,7 +170,7 @@ def test_library_checks_complete_and_cover_every_seed(name: str) -> None:
     found = checked(name)
     assert found.left == ()
     for seed in range(sizes.SEEDS if found.schedules > 1 else 1):
-        verdict = failsim.run(scenario(name), seed=seed)
+        verdict = run_once(scenario(name), seed=seed)
         for label, fates, _ in summarize_outcome(verdict).writes:
             assert "+".join(fates) in found.writes[label].fates
         assert verdict.passed or found.failing

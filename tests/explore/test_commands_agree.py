@@ -16,6 +16,7 @@ from failsim.scenario.model import Scenario
 from failsim.scripts.batch.state import ScriptFrame
 from failsim.scripts.runbook.disturbances.catalog import list_disturbances, with_disturbance
 from tests.support.baselines import run_baseline
+from tests.support.runs import run_once
 
 SECOND = 1_000_000
 WRITE = r"reg add HKLM\SOFTWARE\R /v V /t REG_DWORD /d 1 /f"
@@ -84,7 +85,7 @@ def test_each_occurrence_of_a_fault_is_described_once(late: int) -> None:
 def test_a_repeated_script_keeps_the_time_that_a_late_command_added() -> None:
     restart = {"at": "17s", "do": "$node = 'A'; Restart-Computer $node -Force", "repeat": 2, "every": "4s"}
     scenario = replace(make(MOVE | {"at": "17s"}, restart, until="150s"), choices={"late_command/1": 1})
-    times = [event.at for event in failsim.run(scenario).history]
+    times = [event.at for event in run_once(scenario).history]
     assert times == sorted(times)
     assert times[-1] > 150 * SECOND
 
@@ -111,7 +112,7 @@ NOT_REACHED = {"on": "A", "shell": "powershell", "script": f"if ($env:COMPUTERNA
 @pytest.mark.parametrize("step", [OTHER_CLUSTER, NOT_REACHED])
 def test_no_command_passes_what_a_run_does_not(step: dict[str, Any]) -> None:
     scenario = make(step | {"at": between("1s", "2s")}, expect={"changes": "survive"})
-    assert failsim.run(scenario).passed is None
+    assert run_once(scenario).passed is None
     assert failsim.check(scenario).passed is None
     assert failsim.sweep(scenario, seeds=2).passed is None
     assert failsim.loss_map(scenario, "step/1").passed is None
@@ -141,7 +142,7 @@ def test_map_of_a_fault_and_of_the_timer_that_it_starts() -> None:
     drawn = failsim.loss_map(scenario, "may/1/at/1", "resource_offline/R/1")
     for at in (0, 5 * SECOND, 9 * SECOND, 10 * SECOND, 20 * SECOND):
         choices = {"may/1/1": 1, "may/1/at/1": at, "resource_offline/R/1": 2 * SECOND}
-        (write,) = failsim.run(replace(scenario, choices=choices)).writes
+        (write,) = run_once(replace(scenario, choices=choices)).writes
         assert (("w", write.fate),) in drawn.fates(at, 2 * SECOND)
 
 
@@ -164,7 +165,7 @@ def test_a_later_time_is_verified_in_the_whole_window_of_the_next_step(start: ob
 def test_a_new_time_is_that_of_the_write_and_not_of_its_script() -> None:
     script = {"at": "5s", "on": "A", "shell": "cmd", "script": f"timeout /t 10\n{WRITE}\n"}
     fix = failsim.blame(make(STOP, script, START | {"at": "30s"}))["line 2"]
-    (write,) = failsim.run(fix.scenario).writes
+    (write,) = run_once(fix.scenario).writes
     assert (write.fate, write.at) == ("kept", fix.at)
 
 
@@ -186,11 +187,11 @@ def test_the_step_after_a_moved_edit_keeps_its_start() -> None:
 @pytest.mark.parametrize("lost", [{"shell": "cmd", "script": f"{WRITE}\n"}, {"do": WRITE}], ids=["script", "unlabeled"])
 def test_shrinking_labels_only_a_step_that_needs_it(lost: dict[str, str]) -> None:
     kept = EDIT | {"do": WRITE.replace("/d 1", "/d 2"), "as": "write"}
-    shrunk = failsim.shrink(failsim.run(make(kept, lost | {"at": "15s", "on": "B"}, MOVE)).replay)
+    shrunk = failsim.shrink(run_once(make(kept, lost | {"at": "15s", "on": "B"}, MOVE)).replay)
     assert shrunk.steps == 2
     assert shrunk.verdict.passed
 
 
 def test_any_seed_has_a_token() -> None:
-    run = failsim.run(make(EDIT | {"at": between("1s", "9s")}), seed=10**30)
+    run = run_once(make(EDIT | {"at": between("1s", "9s")}), seed=10**30)
     assert failsim.replay(run.replay).history[1:] == run.history[1:]

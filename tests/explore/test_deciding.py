@@ -12,6 +12,7 @@ from failsim.driver.run import RunError
 from failsim.explore.reruns import deciding
 from failsim.explore.runs.deadline import use_deadline
 from tests.laws.deciding import check_seed
+from tests.support.runs import run_once
 
 PAIR = {"nodes": ["A", "B"], "quorum": {"model": "CloudWitness"}}
 
@@ -30,7 +31,7 @@ def sweep(scenario):
 
 
 @pytest.mark.sampled(one_in=4)
-@pytest.mark.parametrize("command", [failsim.run, failsim.check, sweep])
+@pytest.mark.parametrize("command", [run_once, failsim.check, sweep])
 @pytest.mark.parametrize(
     ("scenario", "passed", "keys"),
     [
@@ -123,7 +124,7 @@ def test_a_short_sample_does_not_hide_the_role_with_the_limit(monkeypatch, kind,
 
 
 def test_no_alternative_starts_after_the_time_limit():
-    run = failsim.run(crash("60s", **PAIR))
+    run = run_once(crash("60s", **PAIR))
     with use_deadline(lambda: "--within 5s was reached"):
         note = run.deciding[0]
     assert "With 30, the result is unknown: --within 5s was reached." in note.brief
@@ -133,7 +134,7 @@ def test_an_alternative_that_cannot_run_is_reported(monkeypatch):
     def refuse(*_, **__):
         raise RunError("too long")
 
-    run = failsim.run(crash("60s", quorum={"model": "NodeMajority"}))
+    run = run_once(crash("60s", quorum={"model": "NodeMajority"}))
     monkeypatch.setattr("failsim.explore.runs.job.run_scenario", refuse)  # nothing has been tried yet
     note = run.deciding[0]
     assert "With 30, the result is unknown: too long." in note.brief

@@ -21,6 +21,7 @@ from failsim.judge.tracking.monitor import Monitor
 from failsim.report.console.check_result import show_check
 from failsim.scenario.model import Scenario
 from tests.support.disturbances import disturbed_scenarios
+from tests.support.runs import run_once
 
 CLUSTER = r"""scenario: A role that may take long to stop
 cluster:
@@ -55,7 +56,7 @@ def shown(result: Check) -> str:
 def test_a_write_of_another_schedule_is_judged_also_from_yaml_and_tokens() -> None:
     scenario = if_slow(EDIT)
     assert not run_scenario(scenario).verdict().writes
-    assert failsim.run(scenario).passed  # a failed stop reaches the write too, but then the role is online
+    assert run_once(scenario).passed  # a failed stop reaches the write too, but then the role is online
     for each in (scenario, failsim.loads(scenario.text)):
         result = check(each)
         assert list(result.failing) == ["writes: line 4: expected kept or superseded, found lost (offline-edit)"]
@@ -88,7 +89,7 @@ def test_a_command_that_is_unresolved_in_another_schedule_leaves_every_search_in
 
 
 def test_states_differ_by_unresolved_commands_but_not_by_unreached_ones() -> None:
-    plain = Monitor(failsim.run(failsim.loads(CLUSTER)).begin)
+    plain = Monitor(run_once(failsim.loads(CLUSTER)).begin)
     for status, same in ((Status.NOT_REACHED, True), (Status.UNRESOLVED, False), (Status.ASSUMED, False)):
         other = plain.copy()
         other.note(Entry(status, Location(1), "setup.exe", "for a reason"))

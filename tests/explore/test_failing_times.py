@@ -10,6 +10,7 @@ from failsim.explore.maps import map_search
 from failsim.report.availability.charts import chart_downtime
 from failsim.report.result_summary import add_summary, summarize_run
 from tests.support.click_runner import call
+from tests.support.runs import run_once
 
 RACE = r"""
 scenario: An edit survives a crash
@@ -35,7 +36,7 @@ def describe_loss(text):
 
 def test_the_window_is_where_single_runs_fail():
     assert describe_loss(RACE) == "only if step 2 (crash A) comes between 10 s and 10.2 s (0.2 s of the 5 s window)"
-    runs = (failsim.run(failsim.loads(RACE.replace("{between: [10s, 15s]}", at))) for at in ("10199ms", "10201ms"))
+    runs = (run_once(failsim.loads(RACE.replace("{between: [10s, 15s]}", at))) for at in ("10199ms", "10201ms"))
     assert [run.passed for run in runs] == [False, True]
 
 
@@ -110,7 +111,7 @@ def test_a_role_with_two_resources_is_one_expectation():
     """
     scenario = failsim.loads(text)
     reason = "the resource Disk of App is Offline after the role was taken offline by step 1, but should be Online."
-    assert summarize_run(failsim.run(scenario)).reason == reason
+    assert summarize_run(run_once(scenario)).reason == reason
     for result in (failsim.check(scenario), failsim.sweep(scenario, seeds=2, jobs=1)):
         assert add_summary(result.to_json(), scenario)["summary"]["reason"].startswith("1 expectation can fail")
 

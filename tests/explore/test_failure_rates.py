@@ -18,6 +18,7 @@ from failsim.scenario.loader import loads
 from failsim.syntax.yaml_document import ScenarioError, compose
 from failsim.syntax.yaml_writer import write
 from tests import sizes
+from tests.support.runs import run_once
 
 HOUR = 3_600_000_000
 CRASHES = "{fault: crash, node: each, mtbf: 1000h, repair: 100h}"
@@ -113,7 +114,7 @@ steps:
 
 def test_an_unseeded_run_and_a_check_do_not_pass():
     scenario = design(1, more="until: 10d\nexpect: {quorum: kept}")
-    for result in (failsim.run(scenario), failsim.check(scenario)):
+    for result in (run_once(scenario), failsim.check(scenario)):
         assert result.passed is None
         assert [each.code for each in result.unresolved] == ["failure-rates"]
 
@@ -154,4 +155,4 @@ def test_a_script_is_checked_without_the_rates_of_its_cluster(tmp_path):
     script, cluster = tmp_path / "edit.cmd", tmp_path / "cluster.yaml"
     script.write_text(r"reg add HKLM\SOFTWARE\App /v Port /t REG_DWORD /d 2 /f")
     cluster.write_text(design().text)
-    assert failsim.run(failsim.runbook(script, cluster=cluster)).passed
+    assert run_once(failsim.runbook(script, cluster=cluster)).passed

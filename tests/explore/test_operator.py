@@ -17,6 +17,7 @@ from failsim.explore.sweep import sweep
 from failsim.history import events
 from failsim.scenario.operator import UNUSED
 from failsim.syntax.yaml_document import ScenarioError
+from tests.support.runs import run_once
 
 MINUTE = 60_000_000
 SERVER = {"version": 2022, "availability_group": "Pay"}
@@ -68,7 +69,7 @@ def commands(result):
     ],
 )
 def test_the_operator_does_only_what_is_needed_and_allowed(cluster, step, may_force, minutes, count):
-    result = failsim.run(scenario(cluster, step, may_force=may_force))
+    result = run_once(scenario(cluster, step, may_force=may_force))
     assert (minutes_down(result), len(commands(result))) == (minutes, count)
 
 
@@ -77,20 +78,20 @@ def test_the_operator_cannot_force_a_disabled_service(disabled, forced):
     cluster = {"release": 2022, "nodes": list("ABCDE"), "groups": {"Pay": {"resources": {"App": {}}}}}
     disable = r"reg add HKLM\SYSTEM\CurrentControlSet\Services\ClusSvc /v Start /t REG_DWORD /d 4 /f"
     steps = [{"do": disable, "on": node} for node in disabled] + [CRASH | {"node": node} for node in "ABC"]
-    result = failsim.run(scenario(cluster, *steps, may_force=["quorum"]))
+    result = run_once(scenario(cluster, *steps, may_force=["quorum"]))
     assert [each.node for each in result.history if isinstance(each, events.Command) and each.step == 0] == forced
     assert minutes_down(result) == (30 if forced else None)
 
 
 def test_each_outage_has_its_own_response_time():
-    result = failsim.run(scenario(MANUAL, CRASH | {"for": "5min"}, CRASH | {"at": "20min"}, responds_in="8h"))
+    result = run_once(scenario(MANUAL, CRASH | {"for": "5min"}, CRASH | {"at": "20min"}, responds_in="8h"))
     last = result.availability.roles["Pay"].outages[-1]
     assert last.length // MINUTE == 8 * 60
     assert "by the operator" in last.reason
 
 
 def test_a_replica_that_missed_changes_is_not_used():
-    result = failsim.run(scenario(MANUAL, CRASH | {"node": "B", "for": "20min"}, CRASH | {"at": "10min"}))
+    result = run_once(scenario(MANUAL, CRASH | {"node": "B", "for": "20min"}, CRASH | {"at": "10min"}))
     assert (minutes_down(result), commands(result)) == (None, [])
 
 
@@ -111,7 +112,7 @@ def test_a_simulation_its_export_and_a_token_keep_the_operator():
     assert not sim.role("Pay").online
     sim.advance("2min")
     assert sim.role("Pay").online
-    assert minutes_down(failsim.run(failsim.loads(sim.to_yaml()))) == 30
+    assert minutes_down(run_once(failsim.loads(sim.to_yaml()))) == 30
 
 
 def test_a_review_says_that_it_ignores_the_operator():

@@ -18,6 +18,7 @@ from tests.explore import both_orders
 from tests.explore.attack import made
 from tests.explore.both_orders import Differ, compared
 from tests.support.path_endings import list_endings, load
+from tests.support.runs import run_once
 
 CRASHED = real(("edit", "stop", "start"), "30s", crash=True)
 
@@ -115,7 +116,7 @@ def test_immediate_step_may_write_before_an_event_tied_with_its_predecessor() ->
     """If the edit is on the node's own disk when the node dies, it stands there still; else it is nowhere."""
     found = failsim.loads(AT_ONCE)
     assert set(failsim.check(found).writes["edit"].fates) == {"stranded", "lost"}
-    assert {failsim.run(found, seed=seed).writes["edit"].fate for seed in range(20)} == {"stranded", "lost"}
+    assert {run_once(found, seed=seed).writes["edit"].fate for seed in range(20)} == {"stranded", "lost"}
 
 
 FLUSHED = r"""
@@ -156,7 +157,7 @@ def test_immediate_step_is_tried_before_and_after_a_flush(node: str, act: str) -
     found = failsim.loads(FLUSHED.format(node=node, act=act))
     ((label, explored),) = failsim.check(found, details=False).writes.items()
     assert set(explored.fates) == {"stranded", "lost"}
-    assert {failsim.run(found, seed=seed).writes[label].fate for seed in range(40)} == {"stranded", "lost"}
+    assert {run_once(found, seed=seed).writes[label].fate for seed in range(40)} == {"stranded", "lost"}
 
 
 BEFORE_ITS_CHECKPOINT = r"""
@@ -178,7 +179,7 @@ def test_write_order_is_explored_before_the_key_has_a_checkpoint() -> None:
     """If it was the one on B, the service starts there without it."""
     found = failsim.loads(BEFORE_ITS_CHECKPOINT)
     assert set(failsim.check(found).anomalies) == {"stale-read"}
-    assert {len(failsim.run(found, seed=seed).anomalies) for seed in range(20)} == {0, 1}
+    assert {len(run_once(found, seed=seed).anomalies) for seed in range(20)} == {0, 1}
 
 
 STORED = """

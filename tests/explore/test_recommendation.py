@@ -26,6 +26,7 @@ from failsim.scripts.runbook.procedure import describe_fix
 from tests.library import ROOT
 from tests.support.baselines import run_baseline
 from tests.support.builder import Draft, do, fault, nodes
+from tests.support.runs import run_once
 
 APP = r"SOFTWARE\Fabrikam\App"
 SERVICES = r"SYSTEM\CurrentControlSet\Services"
@@ -72,14 +73,14 @@ def plan(*steps: str, **cluster: str) -> Scenario:
 
 def commands(scenario: Scenario) -> str:
     """Every command that the tried advice, the rules alone, or `blame` suggests."""
-    verdict = failsim.run(scenario)
+    verdict = run_once(scenario)
     advised = [line for each in (verdict, Verdict(verdict.history)) for write in each.writes for line in write.advice]
     cures = [cure.change for cure in failsim.blame(scenario).values() if cure is not None]
     return "\n".join((*advised, *(line for change in cures for line in (*change.before, *change.after))))
 
 
 def test_editing_before_the_stop_is_recommended_first() -> None:
-    verdict = failsim.run(plan(STOP, EDIT, rf"Set-ItemProperty HKLM:\{APP} Mode fast", START))
+    verdict = run_once(plan(STOP, EDIT, rf"Set-ItemProperty HKLM:\{APP} Mode fast", START))
     for label, what in (("s2", "the change"), ("s3", "this change and the earlier ones, in the same order,")):
         write = verdict.writes[label]
         assert write.advised.heading(write.fate).startswith(f"Fix: make {what} before {STOP}, while App is")
@@ -87,7 +88,7 @@ def test_editing_before_the_stop_is_recommended_first() -> None:
 
 
 def test_an_edit_is_not_moved_above_a_backup() -> None:
-    lost = failsim.run(plan(STOP, rf"reg export HKLM\{APP} old.reg", EDIT, START)).writes["s3"]
+    lost = run_once(plan(STOP, rf"reg export HKLM\{APP} old.reg", EDIT, START)).writes["s3"]
     assert (lost.fate, lost.advised.fix) == (
         Fate.LOST,
         f"wait until App is online on A, and make the change there{KEPT}",
@@ -154,7 +155,7 @@ def test_run_and_blame_give_the_simplest_fix(draft: Draft, fix: str) -> None:
 
 
 def test_a_repair_is_not_moved_ahead_of_the_failure_that_it_repairs() -> None:
-    run = failsim.run(failsim.load(ROOT / "scenarios" / "ping-pong.yaml"))
+    run = run_once(failsim.load(ROOT / "scenarios" / "ping-pong.yaml"))
     (repair,) = (write for write in run.writes if not write.survives)
     assert "make the change before" not in repair.advised.fix
 
@@ -247,7 +248,7 @@ def test_which_keys_are_machine_wide(key: str, wide: bool) -> None:
     ],
 )
 def test_a_key_of_the_node_is_set_on_each_node(key: str) -> None:
-    write = failsim.run(plan(rf"Set-ItemProperty HKLM:\{key} Timeout 5")).writes["s1"]
+    write = run_once(plan(rf"Set-ItemProperty HKLM:\{key} Timeout 5")).writes["s1"]
     assert write.advised.fix.startswith("make this change on each node")
     assert [line.split()[:3] for line in write.advice] == [["reg", "add", rf'"\\B\HKLM\{key}"']]
 
@@ -273,7 +274,7 @@ def test_a_failed_resource_is_not_started(states: dict[str, str]) -> None:
 
 def test_a_resource_stays_failed_also_in_a_token() -> None:
     scenario = unpack_scenario(pack_scenario(replace(plan(EDIT, state="Failed"), text="")))
-    assert failsim.run(scenario).resources["App"]["state"] == "Failed"
+    assert run_once(scenario).resources["App"]["state"] == "Failed"
 
 
 @pytest.mark.parametrize(
@@ -285,14 +286,14 @@ def test_a_resource_stays_failed_also_in_a_token() -> None:
 )
 def test_an_implicit_delete_is_removed_and_not_made_permanent(steps: tuple[str, ...]) -> None:
     scenario = plan(*steps)
-    failing = [write for write in failsim.run(scenario).writes if not write.fate.survives]
+    failing = [write for write in run_once(scenario).writes if not write.fate.survives]
     assert len({write.label for write in failing}) == 2
     assert all("only if it does not exist" in write.advised.fix for write in failing)
     assert not commands(scenario)
 
 
 def test_a_checkpoint_is_not_added_again_over_a_key_that_was_emptied() -> None:
-    verdict = failsim.run(failsim.runbook("a.ps1", plan(), text=f"New-Item HKLM:\\{APP} -Force\n{EDIT}\n"))
+    verdict = run_once(failsim.runbook("a.ps1", plan(), text=f"New-Item HKLM:\\{APP} -Force\n{EDIT}\n"))
     assert not any(write.advice for write in verdict.writes)
     assert verdict.writes["line 2"].why[-1].startswith(rf"Fix: create HKLM\{APP} only if it does not exist")
 

@@ -22,6 +22,7 @@ from failsim.registry import KeyPath, KeyTree, Value
 from failsim.scenario.model import At, Do, LimitKinds, Scenario, Step
 from failsim.scenario.notes import Origin
 from tests.library import NAMES, scenario
+from tests.support.runs import run_once
 
 WINDOWS = r"""
 scenario: Windows of times
@@ -41,7 +42,7 @@ steps:
 def test_token_replays_its_run_byte_for_byte(name: str) -> None:
     """Also with a seed, a policy and an end of its own."""
     for options in ({}, {"seed": 3}, {"seed": 4, "policy": "quarantine", "until": 90_000_000}):
-        run = failsim.run(scenario(name), **options)
+        run = run_once(scenario(name), **options)
         again = failsim.replay(run.replay)
         assert to_lines(again.history) == to_lines(run.history)
         assert again.diverged is None
@@ -51,13 +52,13 @@ def test_token_replays_its_run_byte_for_byte(name: str) -> None:
 @pytest.mark.long
 @pytest.mark.slow
 def test_a_token_is_short() -> None:
-    tokens = [failsim.run(scenario(name), seed=7).replay for name in NAMES]
+    tokens = [run_once(scenario(name), seed=7).replay for name in NAMES]
     assert statistics.median(map(len, tokens)) <= 160  # the whole path of the checkout is in it
     assert max(map(len, tokens)) <= 240
 
 
 def test_token_embeds_a_scenario_without_a_file() -> None:
-    run = failsim.run(failsim.loads(WINDOWS), seed=5)
+    run = run_once(failsim.loads(WINDOWS), seed=5)
     assert failsim.replay(run.replay).history == run.history
 
 
@@ -71,7 +72,7 @@ def test_token_embeds_a_scenario_built_in_python() -> None:
     tree = KeyTree().with_value(key, "V", Value.dword(1))
     step = Step(act=Do((Command("x", Shell.REG, SetValue(Target(key), "V", Value.dword(2))),)), when=At(5_000_000))
     built = Scenario(title="built", cluster=plan, registry={"A": tree, "B": tree}, steps=(step,))
-    run = failsim.run(built)
+    run = run_once(built)
     assert len(run.writes) == 1
     assert failsim.replay(run.replay).history == run.history
 
@@ -92,7 +93,7 @@ def test_untrusted_bytes_run_no_code_and_give_no_traceback(data: bytes) -> None:
 
 
 def test_every_mistyped_character_is_noticed() -> None:
-    token = failsim.run(scenario("maintenance-window"), seed=3).replay
+    token = run_once(scenario("maintenance-window"), seed=3).replay
     for at in range(len(token)):
         for other in ("a", "B", "7", "_", ""):
             wrong = token[:at] + other + token[at + 1 :]
@@ -109,7 +110,7 @@ def test_invalid_token_is_a_one_line_error(text: str, prefix: str) -> None:
 
 
 def test_whitespace_in_a_token_is_ignored() -> None:
-    token = failsim.run(scenario("maintenance-window"), seed=3).replay
+    token = run_once(scenario("maintenance-window"), seed=3).replay
     assert decode_token(f"  {token[:30]}\n  {token[30:60]} {token[60:]}\r\n") == decode_token(token)
 
 
@@ -133,7 +134,7 @@ def test_token_round_trips(recipe: ReplayRecipe) -> None:
 
 def divergence(before: str, after: str, seed: int = 5) -> str | None:
     """The message for replaying a run of one text with the other."""
-    return failsim.replay(failsim.run(failsim.loads(before), seed=seed).replay, failsim.loads(after)).diverged
+    return failsim.replay(run_once(failsim.loads(before), seed=seed).replay, failsim.loads(after)).diverged
 
 
 def test_removed_choice_is_reported() -> None:
@@ -149,7 +150,7 @@ def test_choice_with_changed_bounds_is_reported_with_its_time() -> None:
 
 
 def test_wider_bounds_change_nothing() -> None:
-    run = failsim.run(failsim.loads(WINDOWS), seed=5)
+    run = run_once(failsim.loads(WINDOWS), seed=5)
     again = failsim.replay(run.replay, failsim.loads(WINDOWS.replace("[10s, 20s]", "[10s, 25s]")))
     assert again.diverged is None
     assert again.history == run.history
@@ -167,7 +168,7 @@ def test_comment_in_the_file_does_not_affect_replay() -> None:
 def test_moved_file_replays_the_same_run(tmp_path: Path, monkeypatch: pytest.MonkeyPatch) -> None:
     monkeypatch.chdir(tmp_path)
     Path("a.yaml").write_text(WINDOWS, encoding="utf-8")
-    run = failsim.run(failsim.load("a.yaml"), seed=5)
+    run = run_once(failsim.load("a.yaml"), seed=5)
     Path("a.yaml").rename("b.yaml")
     with pytest.raises(TokenError, match=r"'a.yaml' not found"):
         failsim.replay(run.replay)
@@ -184,7 +185,7 @@ choices:
 def test_pinned_choices_are_taken_by_every_run_and_the_others_are_drawn() -> None:
     pinned = failsim.loads(WINDOWS + PINS)
     for seed in (None, 1, 2):
-        run = failsim.run(pinned, seed=seed)
+        run = run_once(pinned, seed=seed)
         assert run.diverged is None
         first, second = (event.at for event in run.history if type(event).__name__ == "Saved")
         assert first == 15_150_000
@@ -192,6 +193,6 @@ def test_pinned_choices_are_taken_by_every_run_and_the_others_are_drawn() -> Non
 
 
 def test_removed_pinned_choice_is_reported() -> None:
-    run = failsim.run(failsim.loads(WINDOWS + PINS + "  step/7/1: 3s\n"))
+    run = run_once(failsim.loads(WINDOWS + PINS + "  step/7/1: 3s\n"))
     assert run.diverged == "choice 'step/7/1' no longer exists"
     assert run.to_json()["diverged"] == run.diverged

@@ -8,11 +8,12 @@ from msgspec.structs import replace
 import failsim
 from failsim.explore.checker.search import AT_MOST
 from failsim.explore.reruns import deciding, list_order
-from failsim.gate.scenario_tests import RunSettings
 from failsim.gate.suite_limits import STRICT_CHECK
 from failsim.gate.suite_parts import judge_test
 from failsim.limits.time_limit import Limits, check_within
 from failsim.report.result_summary import summarize_run
+from failsim.routes.tests import RunSettings
+from tests.support.runs import run_once
 
 CRASH = {"at": "10s", "fault": "crash", "node": "A"}
 FAIL = {"at": "10s", "fault": "fail", "resource": "S"}
@@ -71,7 +72,7 @@ def test_a_replay_keeps_the_profile_of_its_token(tmp_path):
     path = tmp_path / "crash.yaml"
     cluster = {"profile": "wsfc", "nodes": ["A", "B"], "groups": {"G": {"resources": {"S": {}}}}}
     path.write_text(json.dumps({"cluster": cluster, "steps": [CRASH]}), encoding="utf-8")
-    token = failsim.run(path, profile="nt4").replay
+    token = run_once(path, profile="nt4").replay
     assert failsim.replay(token).replay == token
 
 
@@ -89,5 +90,5 @@ def test_other_times_for_a_live_migration_are_tried_only_if_one_begins(command, 
     tried = []
     monkeypatch.setattr(deciding, "_find_effect", lambda setting, _: tried.append(setting.key))
     cluster = {"release": 2022, "nodes": ["A", "B"], "groups": {"G": {"resources": {"M": {"type": "Virtual Machine"}}}}}
-    assert not failsim.run({"cluster": cluster, "steps": [{"do": f"{command} G"}]}).deciding
+    assert not run_once({"cluster": cluster, "steps": [{"do": f"{command} G"}]}).deciding
     assert ("timing.live_migration" in tried) is is_tried

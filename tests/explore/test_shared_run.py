@@ -16,6 +16,7 @@ from failsim.scenario.cases import with_case
 from failsim.scripts.runbook import search
 from failsim.scripts.runbook.options import ProcedureOptions
 from tests.support.builder import nodes
+from tests.support.runs import run_once
 
 CLUSTER = nodes("A", "B").checkpoint("G", "App", r"SOFTWARE\App", Port=80)
 LOSING = "Stop-ClusterResource App\nSet-ItemProperty HKLM:\\SOFTWARE\\App Port 81\nStart-ClusterResource App\n"
@@ -76,7 +77,7 @@ def test_changed_copy_shares_nothing():
 
 def test_token_reuses_only_the_scenario_that_it_contains():
     scenario = with_case(paced(), {})
-    token = failsim.run(scenario).replay
+    token = run_once(scenario).replay
     assert decode_token(token, scenario).scenario is scenario
     assert decode_token(token, CLUSTER.load()).scenario.text == scenario.text
 

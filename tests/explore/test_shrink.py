@@ -17,6 +17,7 @@ from failsim.syntax.yaml_writer import write
 from tests import sizes
 from tests.library import scenario
 from tests.reference.timeline import generate, to_yaml
+from tests.support.runs import run_once
 
 LONG = 40
 """Events of a history that is long."""
@@ -24,13 +25,13 @@ LONG = 40
 
 def shrunk(text: str, *, seed: int | None = None, write: str | None = None) -> failsim.Shrunk:
     """The run of a text, shrunk."""
-    return failsim.shrink(failsim.run(failsim.loads(text), seed=seed).replay, write=write)
+    return failsim.shrink(run_once(failsim.loads(text), seed=seed).replay, write=write)
 
 
 def long_failures(count: int, seed: int = 0) -> Iterator[tuple[int, failsim.Verdict, str]]:
     """Random timelines with many events in which a write was lost or is stranded: seed, run, and the first such id."""
     while count:
-        run = failsim.run(failsim.loads(to_yaml(generate(seed))))
+        run = run_once(failsim.loads(to_yaml(generate(seed))))
         bad = [str(each.id) for each in run.writes if each.fate in (failsim.Fate.LOST, failsim.Fate.STRANDED)]
         if len(run.history) >= LONG and bad:
             yield seed, run, bad[0]
@@ -52,7 +53,7 @@ def check(run: failsim.Verdict, write_id: str, small: failsim.Shrunk) -> None:
     for gone in range(len(document["steps"])):
         kept = [each for each in range(len(document["steps"])) if each != gone]
         try:
-            less = failsim.run(failsim.loads(write({**select_steps(document, kept), "expect": {}})))
+            less = run_once(failsim.loads(write({**select_steps(document, kept), "expect": {}})))
         except failsim.ScenarioError:
             continue
         assert (before.fate, before.cause) not in less.fates.get(label, ()), f"step {gone + 1} is not needed"
@@ -138,7 +139,7 @@ def test_shrinking_finds_the_minimum_and_formats_it_like_the_library() -> None:
 def test_relative_step_time_is_written_as_relative() -> None:
     """`{between: [+5s, +10min]}`: what was drawn counts from the step before, as the window did."""
     text = NOISY.replace("at: 75s", "at: {between: [+5s, +10s]}").replace("at: 90s", "at: {between: [+5s, +10s]}")
-    run = failsim.run(failsim.loads(text), seed=3)
+    run = run_once(failsim.loads(text), seed=3)
     assert 66_000_000 < next(iter(run.writes["edit"])).at < 77_000_000
     assert failsim.shrink(run.replay, write="edit").verdict.writes["edit"].cause is failsim.Cause.OFFLINE_EDIT
 
@@ -163,8 +164,7 @@ def test_random_choices_are_written_as_steps() -> None:
     seed = next(
         seed
         for seed in range(2000)
-        if failsim.run(failsim.loads(RACE), seed=seed).fates.get("edit")
-        == ((failsim.Fate.LOST, failsim.Cause.UNSAVED),)
+        if run_once(failsim.loads(RACE), seed=seed).fates.get("edit") == ((failsim.Fate.LOST, failsim.Cause.UNSAVED),)
     )
     small = shrunk(RACE, seed=seed)
     assert not small.scenario.may
@@ -174,14 +174,14 @@ def test_random_choices_are_written_as_steps() -> None:
 
 @pytest.mark.slow
 def test_shrunk_scenario_fails_with_the_same_message() -> None:
-    run = failsim.run(scenario("maintenance-window"), seed=0)
+    run = run_once(scenario("maintenance-window"), seed=0)
     small = failsim.shrink(run.replay)
     assert run.failures[0] in small.verdict.failures
     assert small.steps == 3
 
 
 def test_anomaly_is_preserved_when_it_is_the_only_problem() -> None:
-    run = failsim.run(failsim.loads(to_yaml(generate(5))))
+    run = run_once(failsim.loads(to_yaml(generate(5))))
     small = failsim.shrink(run.replay)
     assert [str(each.kind) for each in small.verdict.anomalies] == ["diverged"]
     assert small.verdict.passed
@@ -190,7 +190,7 @@ def test_anomaly_is_preserved_when_it_is_the_only_problem() -> None:
 
 @pytest.mark.long
 def test_files_beside_the_scenario_are_still_found() -> None:
-    run = failsim.run(scenario("helpful-tool"))
+    run = run_once(scenario("helpful-tool"))
     lost = next(each for each in run.writes if each.fate is failsim.Fate.LOST)
     small = failsim.shrink(run.replay, write=str(lost.id))
     assert (lost.fate, lost.cause) in small.verdict.fates["tuning"]
@@ -200,10 +200,10 @@ def test_files_beside_the_scenario_are_still_found() -> None:
 
 def test_nothing_to_shrink_is_reported() -> None:
     with pytest.raises(ShrinkError, match="nothing to shrink"):
-        failsim.shrink(failsim.run(scenario("online-edit")).replay)
+        failsim.shrink(run_once(scenario("online-edit")).replay)
     with pytest.raises(ShrinkError, match="unknown write 'x'; labels in this run: 'edit'"):
-        failsim.shrink(failsim.run(scenario("online-edit")).replay, write="x")
-    run = failsim.run(scenario("maintenance-window"), seed=3)
+        failsim.shrink(run_once(scenario("online-edit")).replay, write="x")
+    run = run_once(scenario("maintenance-window"), seed=3)
     with pytest.raises(ShrinkError, match="diverged"):
         failsim.shrink(run.replay, scenario("offline-edit"))
 

@@ -8,6 +8,7 @@ import pytest
 
 import failsim
 from tests import sizes
+from tests.support.runs import run_once
 
 EXPECTATIONS = (
     {"quorum": "kept"},
@@ -40,7 +41,7 @@ def make_failing_run(seed):
         cluster = {"release": release, "nodes": nodes, "groups": {"Orders": {"resources": {"Intake": intake}}}}
         steps = [make_step(draw, nodes) for _ in range(draw.randint(1, 3))]
         document = {"cluster": cluster, "steps": steps, "until": "4min", "expect": draw.choice(EXPECTATIONS)}
-        run = failsim.run(failsim.loads(json.dumps(document)), seed=attempt)
+        run = run_once(failsim.loads(json.dumps(document)), seed=attempt)
         if run.failures and run.failures[0].startswith(("roles: ", "quorum: ")):
             return run
     raise AssertionError
@@ -57,7 +58,7 @@ def causes(run, failure):
 def test_a_random_failure_keeps_its_expectation_cause_and_release(seed):
     run = make_failing_run(seed)
     failure = run.failures[0]
-    small = failsim.run(failsim.loads(failsim.shrink(run.replay).text))
+    small = run_once(failsim.loads(failsim.shrink(run.replay).text))
     assert failure in small.failures
     assert causes(small, failure) == causes(run, failure)
     assert small.begin.release == run.begin.release
@@ -67,7 +68,7 @@ def test_a_random_failure_keeps_its_expectation_cause_and_release(seed):
 def test_a_node_that_lacks_votes_is_not_removed():
     cluster = {"release": 2022, "nodes": ["A", "B", "C"], "groups": {"Orders": {"resources": {"Intake": {}}}}}
     steps = [{"at": "30s", "fault": "crash", "node": ["A", "B"]}]
-    run = failsim.run(failsim.loads(json.dumps({"cluster": cluster, "steps": steps, "expect": EXPECTATIONS[1]})))
+    run = run_once(failsim.loads(json.dumps({"cluster": cluster, "steps": steps, "expect": EXPECTATIONS[1]})))
     small = failsim.shrink(run.replay).verdict
     assert len(small.begin.nodes) > 1
     assert "votes" in small.outages["Orders"][-1].reason

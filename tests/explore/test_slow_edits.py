@@ -7,6 +7,7 @@ import pytest
 import failsim
 from tests.support.builder import do, nodes
 from tests.support.click_runner import call
+from tests.support.runs import run_once
 
 KEY = r"SOFTWARE\Contoso\Orders"
 ROLE = {"service": "OrderSvc", "address": "10.0.0.20", "disks": ["Cluster Disk 1"], "checkpoints": [KEY]}
@@ -16,7 +17,7 @@ ORDERS = ORDERS.role("Orders", **ROLE, timing={"resource_online": "15s"})
 WARNING = "is lost if Cluster Disk 1 takes 10 s to start, which you have not measured."
 
 ROUTES = {
-    "run": failsim.run,
+    "run": run_once,
     "check": failsim.check,
     "sweep": partial(failsim.sweep, seeds=5, jobs=1),
     "loss_map": lambda scenario: failsim.loss_map(scenario, "edit"),
@@ -50,7 +51,7 @@ def test_a_safe_edit_has_no_warning(route, scenario):
 
 
 def test_the_edit_is_lost_if_slow_starts_are_stated():
-    assert failsim.run(restart(cluster=ORDERS.cluster(timing={"resource_online": "10s"}))).writes["edit"].fate == "lost"
+    assert run_once(restart(cluster=ORDERS.cluster(timing={"resource_online": "10s"}))).writes["edit"].fate == "lost"
 
 
 @pytest.mark.slow

@@ -11,6 +11,7 @@ from failsim.declarations.durations import MIGRATION, SECOND, SERVICE_START
 from failsim.explore.runs.deadline import use_deadline
 from failsim.history.jsonl import to_lines
 from tests.laws.realistic.laws import draw_test
+from tests.support.runs import run_once
 from tests.support.saved_histories import assert_saved_verdict_is_equal
 
 WARNING = ["unmeasured-duration"]
@@ -35,12 +36,12 @@ def read_budget(result):
 
 
 def test_a_range_separates_timers_from_starts():
-    found = failsim.run(build(None)).estimate.ranges["Shop"]
+    found = run_once(build(None)).estimate.ranges["Shop"]
     assert (found.certain, found.low, found.high) == (DETECTION, DETECTION + SECOND, DETECTION + SERVICE_START.slow)
     assert [(each.resource, each.timer) for each in found.unmeasured] == [("App", "resource_online")]
 
 
-@pytest.mark.parametrize("judge", [failsim.run, failsim.check, lambda each: failsim.sweep(each, seeds=2, jobs=1)])
+@pytest.mark.parametrize("judge", [run_once, failsim.check, lambda each: failsim.sweep(each, seeds=2, jobs=1)])
 def test_the_budget_is_the_longest_start_that_passes(judge):
     result = judge(build())
     assert (result.passed, result.as_strict().passed, list_codes(result)) == (True, False, WARNING)
@@ -71,11 +72,11 @@ CASES = {
 
 @pytest.mark.parametrize(("scenario", "codes"), CASES.values(), ids=CASES)
 def test_warnings(scenario, codes):
-    assert list_codes(failsim.run(scenario)) == codes
+    assert list_codes(run_once(scenario)) == codes
 
 
 def test_the_warning_is_the_same_however_the_run_is_kept():
-    run = failsim.run(build(), seed=3)
+    run = run_once(build(), seed=3)
     assert list_codes(failsim.Verdict(pickle.loads(pickle.dumps(run.history)))) == WARNING
     assert_saved_verdict_is_equal(run)
     assert to_lines(failsim.stream(build(), seed=3)) == to_lines(run.history)
@@ -87,7 +88,7 @@ def test_live_migrations_queue_even_if_their_time_is_stated(timing):
     roles = {f"VM{number}": {"type": "Virtual Machine", "owner": "A"} for number in range(4)}
     drained = {"within": "15s", "expect": {"roles": {name: {"node": "B"} for name in roles}}}
     cluster = {"release": 2016, "nodes": ["A", "B"], "roles": roles, "timing": timing}
-    run = failsim.run({"cluster": cluster, "steps": [{"do": "Suspend-ClusterNode A -Drain"}, drained]})
+    run = run_once({"cluster": cluster, "steps": [{"do": "Suspend-ClusterNode A -Drain"}, drained]})
     assert (run.passed, list_codes(run)) == (True, WARNING)
     assert "queue" in run.all_warnings[0].text
     assert timing or read_budget(run) == 7 < MIGRATION.usual / SECOND
@@ -97,7 +98,7 @@ def test_live_migrations_queue_even_if_their_time_is_stated(timing):
 @pytest.mark.slow
 @pytest.mark.parametrize("seed", range(60))
 def test_a_range_starts_at_the_simulated_downtime(seed):
-    run = failsim.run(draw_test(Random(seed)), seed=seed)
+    run = run_once(draw_test(Random(seed)), seed=seed)
     for role, found in run.estimate.ranges.items():
         assert 0 <= found.certain <= found.low == run.availability.roles[role].downtime
         assert found.high is None or found.high > found.low
@@ -134,7 +135,7 @@ def test_a_map_judges_the_slow_end(limit, codes):
 def test_an_assumed_boot_is_no_stated_time(timing, stated):
     scenario = build(None, STATED, steps=[{"on": "N1", "do": "Restart-Computer -Force"}])
     scenario["cluster"] |= {"nodes": ["N1"], "timing": timing}
-    assert failsim.run(scenario).estimate.stated == stated
+    assert run_once(scenario).estimate.stated == stated
 
 
 @pytest.mark.parametrize(("timing", "codes", "stated"), [({}, WARNING, ()), (STATED, [], ("Shop",))])
@@ -142,7 +143,7 @@ def test_a_created_resource_is_unmeasured(timing, codes, stated):
     create = {"do": "Add-ClusterResource -Name New -Group Shop -ResourceType 'Generic Service'"}
     scenario = build("40s", STATED, steps=[create, {"do": "Start-ClusterGroup Shop"}, CRASH | {"at": "200s"}])
     scenario["cluster"]["timing"] = timing
-    run = failsim.run(scenario)
+    run = run_once(scenario)
     assert (list_codes(run), run.estimate.stated) == (codes, stated)
 
 
@@ -155,5 +156,5 @@ def test_a_slow_end_that_runs_out_of_time_is_no_clean_pass():
 def test_each_repetition_of_a_deadline_must_hold_at_the_slow_end():
     """The first repetition comes before the crash, and the second waits for an unmeasured start."""
     online = {"at": "0s", "repeat": 2, "every": "11s", "within": "30s", "expect": {"roles": {"Shop": {"online": True}}}}
-    result = failsim.run(build(None, steps=[CRASH, online]))
+    result = run_once(build(None, steps=[CRASH, online]))
     assert (result.passed, list_codes(result)) == (True, WARNING)

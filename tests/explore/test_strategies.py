@@ -15,6 +15,7 @@ from failsim.history.jsonl import to_lines
 from failsim.strategies import Schedule, runs, scenarios, schedules
 from tests import sizes
 from tests.library import ROOT, scenario
+from tests.support.runs import run_once
 
 WINDOW = scenario("maintenance-window")
 calm = settings(deadline=None, max_examples=sizes.EXAMPLES, suppress_health_check=list(HealthCheck), database=None)
@@ -23,7 +24,7 @@ calm = settings(deadline=None, max_examples=sizes.EXAMPLES, suppress_health_chec
 @calm
 @given(schedules(WINDOW))
 def test_generated_schedule_is_a_valid_run(schedule: Schedule) -> None:
-    again = failsim.run(WINDOW, choices=schedule)
+    again = run_once(WINDOW, choices=schedule)
     assert again.diverged is None
     assert to_lines(again.history) == to_lines(failsim.replay(schedule.replay).history)
     assert all(name in repr(schedule) for name in schedule)
@@ -63,8 +64,8 @@ def test_failure_is_shown_with_its_token() -> None:
 @given(scenarios())
 def test_any_generated_scenario_is_reported_and_replays(found: failsim.Scenario) -> None:
     """The history explains every registry (each run's end asserts it), naive time tells the same, a token repeats."""
-    run = failsim.run(found, seed=1)
-    assert to_lines(failsim.run(found, seed=1, naive=True).history) == to_lines(run.history)
+    run = run_once(found, seed=1)
+    assert to_lines(run_once(found, seed=1, naive=True).history) == to_lines(run.history)
     assert to_lines(failsim.replay(run.replay).history) == to_lines(run.history)
 
 
@@ -77,7 +78,7 @@ def test_scenarios_reach_every_fate_and_most_causes() -> None:
     @settings(calm, max_examples=250, derandomize=True)
     @given(scenarios(steps=12))
     def look(found: failsim.Scenario) -> None:
-        run = failsim.run(found)
+        run = run_once(found)
         fates.update({str(fate) for judged in run.fates.values() for fate, _ in judged})
         causes.update({str(cause) for judged in run.fates.values() for _, cause in judged if cause})
 

@@ -14,6 +14,7 @@ from failsim.report.failure_text import extract_stable_lines, render_golden
 from failsim.report.markdown import markdown
 from failsim.report.regions import describe_region
 from tests.library import ROOT, scenario
+from tests.support.runs import run_once
 
 RACE, OFFLINE, SAFE = (
     str(ROOT / "scenarios" / f"{name}.yaml") for name in ("race-with-failover", "offline-edit", "safe-procedure")
@@ -71,7 +72,7 @@ def test_each_failing_token_is_printed_once_and_a_long_one_needs_verbose(
 
 def test_markdown_calls_an_expected_loss_a_loss() -> None:
     verdict = "**PASS:** Port = 8080 is lost, as expected, because it was set while Spooler was offline."
-    assert verdict in markdown(failsim.run(scenario("offline-edit")))
+    assert verdict in markdown(run_once(scenario("offline-edit")))
 
 
 @pytest.mark.long
@@ -136,7 +137,7 @@ def test_a_stored_sweep_lists_an_unresolved_command_once_in_the_current_wording(
 
 
 def test_a_golden_verdict_does_not_depend_on_the_wording_of_an_unexpected_anomaly() -> None:
-    text = render_golden(failsim.run(unexpected_anomaly()))
+    text = render_golden(run_once(unexpected_anomaly()))
     older = text.replace("latest change to", "newest write of")
     assert older != text
     assert extract_stable_lines(older) == extract_stable_lines(text)

@@ -26,6 +26,7 @@ from failsim.explore.sampling.journal import NAME, JournalError
 from failsim.history.jsonl import to_lines
 from tests import sizes
 from tests.library import ROOT, scenario
+from tests.support.runs import run_once
 
 WINDOW = ROOT / "scenarios" / "maintenance-window.yaml"
 SEEDS = 150
@@ -56,7 +57,7 @@ class Backwards(Executor):
 @pytest.mark.slow
 def test_run_17_is_the_run_of_seed_17(plain: failsim.Sweep) -> None:
     """Seeds are 0 ... N-1, and `run --seed 17` is sweep's run 17, `may` faults included."""
-    runs = [failsim.run(scenario("maintenance-window"), seed=seed) for seed in range(SEEDS)]
+    runs = [run_once(scenario("maintenance-window"), seed=seed) for seed in range(SEEDS)]
     fates = [str(run.writes["edit"].fate) for run in runs if "edit" in run.writes]
     assert {fate: share.count for fate, share in plain.writes["edit"].fates.items()} == Counter(fates)
     for fate, share in plain.writes["edit"].fates.items():
@@ -103,7 +104,7 @@ def test_batches_are_smaller_towards_the_end(plain: failsim.Sweep, monkeypatch: 
 
 def test_multiple_fates_of_a_label_in_one_run_are_combined() -> None:
     torn = failsim.sweep(scenario("vanished-subkey"), seeds=2)
-    whole = failsim.run(scenario("vanished-subkey"))
+    whole = run_once(scenario("vanished-subkey"))
     for label in whole.writes.labels:
         fates = {str(write.fate) for write in whole.writes[label]}
         (found,) = torn.writes[label].fates

@@ -8,10 +8,11 @@ import failsim
 from failsim.explore.check import check
 from failsim.explore.checker.search import DEFAULT_REDUCTIONS, Reduction, StopSearch
 from failsim.explore.reruns import list_order
-from failsim.gate.scenario_tests import RunSettings, judge_scenario
 from failsim.judge.findings.warnings import list_failed_steps
 from failsim.report.result_summary import summarize_run, summarize_search
+from failsim.routes.tests import RunSettings, judge_scenario
 from failsim.scenario.loader import load_dictionary, loads
+from tests.support.runs import run_once
 
 NIGHT = Path(__file__).parents[2] / "scenarios" / "patch-night-with-edit.yaml"
 EDIT = {"at": "10s", "on": "A", "do": r"reg add HKLM\SOFTWARE\App /v Port /t REG_DWORD /d 1 /f", "as": "edit"}
@@ -153,7 +154,7 @@ def test_an_unmeasured_window_is_not_tolerated(monkeypatch):
 @pytest.mark.long
 def test_a_report_says_what_it_tolerates():
     tolerant = scenario(tolerate="1s")
-    reported = judge_scenario(tolerant, failsim.run(tolerant), RunSettings(check=True))
+    reported = judge_scenario(tolerant, run_once(tolerant), RunSettings(check=True))
     assert reported.passed
     assert any(TOLERATED in line for line in summarize_run(reported).list_notes())
 
@@ -193,7 +194,7 @@ MOVE = "Move-ClusterGroup G -Node B"
 def test_only_a_rejection_that_the_fault_caused_has_no_warning(before, command, struck, at, is_warned):
     steps = [*before, {"at": "60s", "on": "A", "do": command}]
     pinned = {"may": [CRASH | {"node": struck}], "choices": {"may/1/1": 1, "may/1/at/1": at}}
-    monitor = failsim.run(scenario(*steps, nodes="ABC", expect={}, until="65s", **pinned)).monitor
+    monitor = run_once(scenario(*steps, nodes="ABC", expect={}, until="65s", **pinned)).monitor
     assert monitor.facts.has_disturbance_begun
     assert len(monitor.refused) == 1
     assert bool(list(list_failed_steps(monitor))) is is_warned

@@ -15,6 +15,7 @@ from failsim.history import events
 from failsim.scenario.model import Scenario
 from tests import sizes
 from tests.explore.attack import made
+from tests.support.runs import run_once
 
 
 def cluster(nodes: str, steps: str, quorum: str = "", may: str = "") -> Scenario:
@@ -58,7 +59,7 @@ def test_vote_is_also_drawn_among_the_survivors_of_three_nodes() -> None:
 
 def test_seed_draws_the_vote_and_the_history_records_it() -> None:
     found = cluster("A, B", FAILS + TYPED, "model: NodeMajority")
-    runs = [failsim.run(found, seed=seed) for seed in range(20)]
+    runs = [run_once(found, seed=seed) for seed in range(20)]
     assert {run.writes["later"].fate for run in runs} == {"kept", "stranded"}
     for run in runs:
         voters = [event.nodes for event in run.history if isinstance(event, events.Votes)][:1]

@@ -22,6 +22,7 @@ from failsim.inventory.reader import read_cluster
 from failsim.inventory.to_scenario import ImportedScenario
 from failsim.syntax.procedure_file import read_procedure_file
 from failsim.syntax.yaml_document import SIZE_LIMIT
+from tests.support.runs import run_once
 
 KEY = r"HKLM\SOFTWARE\Contoso\Spooler"
 CLUSTER = r"""scenario: A print cluster
@@ -111,7 +112,7 @@ def site(name: str, data: bytes, code_page: int = 1252) -> tuple[str, str]:
     """The data that a procedure leaves in the value Site, and the remarks on how it was read."""
     save({name: data})
     scenario = failsim.runbook(name, failsim.loads(CLUSTER.format(code_page)))
-    run = failsim.run(scenario)
+    run = run_once(scenario)
     assert run.passed
     return run.to_json()["registry"]["NODE2"][KEY]["Site"], " ".join(scenario.remarks)
 

@@ -16,6 +16,7 @@ from failsim.commands.parse import ClusterNames, CommandError, FileReaders, pars
 from tests import sizes
 from tests.commands.examples import BASE, ROWS
 from tests.support.command_steps import step
+from tests.support.runs import run_once
 
 WORDS = [
     *sorted({word for row in ROWS for word in row.line.split(" ")}),
@@ -90,6 +91,6 @@ def test_any_command_sequence_terminates_with_a_verdict() -> None:
             scenario = failsim.loads(text)
         except failsim.ScenarioError:
             continue  # it names what nothing has created, or a file that no step writes
-        json.dumps(failsim.run(scenario, seed=seed).to_json())
+        json.dumps(run_once(scenario, seed=seed).to_json())
         ran += 1
     assert ran > sizes.DAYS // 2

@@ -7,6 +7,7 @@ import failsim
 from failsim import winreg
 from failsim.commands.requests import CreateKey, DeleteKey, DeleteValue, SetValue, Target
 from failsim.registry import KeyPath, Value
+from tests.support.runs import run_once
 
 SUBKEY = r"SOFTWARE\Contoso\Orders"
 KEY = rf"HKLM\{SUBKEY}"
@@ -119,7 +120,7 @@ def simulate(number):
 
 
 def assert_export_is_equal(sim):
-    live, exported = sim.result(), failsim.run(failsim.loads(sim.to_yaml()))
+    live, exported = sim.result(), run_once(failsim.loads(sim.to_yaml()))
     assert exported.fates == live.fates
     assert exported.outages == live.outages
     assert exported.history[1:] == live.history[1:]

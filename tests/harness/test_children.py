@@ -11,6 +11,7 @@ import pytest
 
 import failsim
 from tests.support.clusters import ORDERS
+from tests.support.runs import run_once
 
 KEY = r"SOFTWARE\Contoso\Orders"
 QUERY = rf"reg query HKLM\{KEY} /v Port"
@@ -127,7 +128,7 @@ def test_an_export_repeats_a_lost_change(tmp_path):
         assert b"0x50" in check_output(QUERY)
     (tmp_path / "export.yaml").write_text(sim.to_yaml(), encoding="utf-8")
     assert sim.result().passed is False
-    assert failsim.run(tmp_path / "export.yaml").history[1:] == sim.result().history[1:]
+    assert run_once(tmp_path / "export.yaml").history[1:] == sim.result().history[1:]
 
 
 def test_a_generator_runs_children_on_its_node():
@@ -170,7 +171,7 @@ def test_a_child_writes_as_its_application(read, write, passes, tmp_path):
     assert sim.result().passed is passes, sim.result().reasons
     assert passes or "Lost update" in str(sim.result().reasons)
     (tmp_path / "export.yaml").write_text(sim.to_yaml(), encoding="utf-8")
-    assert failsim.run(tmp_path / "export.yaml").history[1:] == sim.result().history[1:]
+    assert run_once(tmp_path / "export.yaml").history[1:] == sim.result().history[1:]
 
 
 def test_an_operators_unfinished_child_prevents_a_pass():
@@ -210,5 +211,5 @@ def test_a_crash_during_a_child_process_is_exported(program, tmp_path):
     sim.fault("crash", node="NODE1")
     sim.advance("1min")
     (tmp_path / "export.yaml").write_text(sim.to_yaml(), encoding="utf-8")
-    assert failsim.run(tmp_path / "export.yaml").history[1:] == sim.result().history[1:]
+    assert run_once(tmp_path / "export.yaml").history[1:] == sim.result().history[1:]
     assert sim.result().passed, sim.result().reasons

@@ -4,6 +4,7 @@ import pytest
 
 import failsim
 from tests.support.builder import nodes
+from tests.support.runs import run_once
 
 SUBKEY = r"SOFTWARE\Contoso\Billing"
 KEY = rf"HKLM\{SUBKEY}"
@@ -40,7 +41,7 @@ def test_an_offline_edit_is_lost_also_in_the_export():
     sim.do("Start-ClusterResource Billing")
 
     assert sim.registry("NODE1")[KEY] == {"Limit": 5}
-    for result in (sim.result(), failsim.run(failsim.loads(sim.to_yaml()))):
+    for result in (sim.result(), run_once(failsim.loads(sim.to_yaml()))):
         assert result.writes["raise"].cause == "offline-edit"
 
 

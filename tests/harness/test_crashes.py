@@ -13,6 +13,7 @@ import pytest
 import failsim
 from tests.benchmarks import crash_points
 from tests.harness.random_simulations import KEY, SUBKEY, make_cluster, write
+from tests.support.runs import run_once
 
 PAIR = "write('Port', 1); write('Jobs', 1)"
 OLD, HALF, NEW = (80, 0), (1, 0), (1, 1)
@@ -104,7 +105,7 @@ def test_a_crash_during_a_stop_ends_the_function(program, stop):
     for sim in crashes(service, during):
         assert get_values(sim) in (OLD, HALF, NEW)
         assert sim not in finished
-        assert failsim.run(failsim.loads(sim.to_yaml())).history[1:] == sim.result().history[1:]
+        assert run_once(failsim.loads(sim.to_yaml())).history[1:] == sim.result().history[1:]
 
 
 def test_power_returns_if_the_role_needs_the_node():

@@ -7,6 +7,7 @@ from failsim.strategies import ClusterMachine
 from tests.support.clusters import ORDERS
 from tests.support.clusters import ORDERS_EDIT as EDIT
 from tests.support.clusters import ORDERS_KEY as KEY
+from tests.support.runs import run_once
 
 SERVICE = r"""
 import contextlib, sys, time
@@ -57,7 +58,7 @@ def test_a_finding_is_reported_unless_it_is_accepted(program, start, stop, code,
     with pytest.raises(AssertionError, match=text):
         machine.check_updates()
     assert_clean(accepting)
-    assert failsim.run(failsim.loads(accepting.sim.to_yaml())).passed
+    assert run_once(failsim.loads(accepting.sim.to_yaml())).passed
 
 
 def test_an_exit_with_a_message_fails_a_stop(program):

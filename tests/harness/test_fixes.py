@@ -4,6 +4,7 @@ import pytest
 
 import failsim
 from tests.support.builder import do, nodes
+from tests.support.runs import run_once
 
 SHOP = nodes("A", "B", release=2022).checkpoint("Shop", "Till", r"SOFTWARE\Shop", Port=80)
 EDIT = r"reg add HKLM\SOFTWARE\Shop /v Port /t REG_DWORD /d 81 /f"
@@ -19,7 +20,7 @@ def test_the_last_step_gets_the_fix_of_a_scenario(before, node):
     expected = SHOP.steps(*before, do(EDIT, on=node, as_="edit")).run().writes["edit"].advised
     assert (expected.tried, expected.fate) == (True, "kept")
     assert sim.result().writes["edit"].advised == expected
-    assert failsim.run(failsim.loads(sim.to_yaml())).writes["edit"].advised == expected
+    assert run_once(failsim.loads(sim.to_yaml())).writes["edit"].advised == expected
 
 
 def test_a_fix_is_not_blamed_for_an_outage_that_is_still_to_come():

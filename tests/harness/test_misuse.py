@@ -8,12 +8,13 @@ import failsim
 from failsim import SimulationError
 from failsim.strategies import ClusterMachine
 from tests.support.job_counter import CLUSTER, KEY, MOVE, edit, service, simulate
+from tests.support.runs import run_once
 
 EDIT = f"reg add {KEY} /v Port /d 1 /f"
 
 
 def export_and_run(sim, expect=None):
-    return failsim.run(failsim.loads(sim.to_yaml(expect)))
+    return run_once(failsim.loads(sim.to_yaml(expect)))
 
 
 @pytest.mark.parametrize("method", ["result", "to_yaml"])

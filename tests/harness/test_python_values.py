@@ -7,6 +7,7 @@ import pytest
 
 import failsim
 from tests.support.builder import nodes
+from tests.support.runs import run_once
 
 SHOP = nodes("A", "B", release=2022).checkpoint("Shop", "Till", r"SOFTWARE\Shop", Port=80)
 
@@ -19,9 +20,9 @@ def test_a_time_can_be_a_timedelta_or_computed(time, microseconds):
     sim = failsim.Simulation(SHOP)
     sim.advance(time)
     assert sim.now == microseconds
-    assert failsim.run(SHOP, until=time).ended_at == microseconds
-    assert failsim.run(SHOP).at(time).at == microseconds
-    assert failsim.run({**SHOP, "until": time}).ended_at == microseconds
+    assert run_once(SHOP, until=time).ended_at == microseconds
+    assert run_once(SHOP).at(time).at == microseconds
+    assert run_once({**SHOP, "until": time}).ended_at == microseconds
 
 
 def test_a_fault_can_last_for_a_timedelta():
@@ -38,12 +39,12 @@ def test_a_pace_can_be_a_timedelta(tmp_path):
 
 def test_a_negative_timedelta_is_refused():
     with pytest.raises(ValueError, match="between 0 and 100 years"):
-        failsim.run(SHOP, until=timedelta(seconds=-1))
+        run_once(SHOP, until=timedelta(seconds=-1))
 
 
 @pytest.mark.parametrize("path", [r"HKLM:\SOFTWARE\Shop", r"hklm\software\shop", r"HKEY_LOCAL_MACHINE\SOFTWARE\Shop"])
 def test_a_value_is_found_as_windows_finds_it(path):
-    moment = failsim.run(SHOP).at("1s")
+    moment = run_once(SHOP).at("1s")
     assert moment.checkpoints["Till"][path]["values"]["PORT"] == 80
     sim = failsim.Simulation(SHOP)
     for registry in (sim.registry("A"), sim.checkpoints("Till"), moment.registry["A"]):

@@ -12,6 +12,7 @@ from failsim.registry import KeyPath, Win32
 from tests.harness.random_simulations import KEY, NAMES, SUBKEY, VALUES, assert_export_is_equal, make_cluster, simulate
 from tests.inventory.collected import Planted
 from tests.sizes import sized
+from tests.support.runs import run_once
 
 EDIT = rf"Set-ItemProperty HKLM:\{SUBKEY} Port 8080"
 TARGET = Target(KeyPath.parse(SUBKEY))
@@ -48,7 +49,7 @@ def test_a_lost_change_fails_unless_it_is_expected(sim):
     lose_an_edit(sim)
     expect = {"writes": {"edit": "lost"}}
     assert (sim.result().passed, sim.result(expect).passed) == (False, True)
-    assert failsim.run(failsim.loads(sim.to_yaml(expect))).passed
+    assert run_once(failsim.loads(sim.to_yaml(expect))).passed
 
 
 def test_a_change_that_awaits_its_save_is_not_lost(sim):
@@ -62,7 +63,7 @@ def test_a_change_that_awaits_its_save_is_not_lost(sim):
 
 def test_result_has_the_advice_and_a_token_of_the_export(sim):
     lose_an_edit(sim)
-    live, exported = sim.result(), failsim.run(failsim.loads(sim.to_yaml()))
+    live, exported = sim.result(), run_once(failsim.loads(sim.to_yaml()))
     assert live.writes["edit"].advice == exported.writes["edit"].advice != ()
     assert failsim.replay(live.replay).fates == live.fates
 

@@ -15,6 +15,7 @@ from failsim.winreg.process import _refuse_real_write
 from tests.support.clusters import ORDERS
 from tests.support.clusters import ORDERS_EDIT as EDIT
 from tests.support.clusters import ORDERS_KEY as KEY
+from tests.support.runs import run_once
 
 
 def test_an_exception_prevents_a_pass_until_the_application_runs_again():
@@ -26,7 +27,7 @@ def test_an_exception_prevents_a_pass_until_the_application_runs_again():
     sim = failsim.Simulation(ORDERS, applications={"Orders": application})
     own, export = sim.result(), failsim.loads(sim.to_yaml())
     stored = Verdict(jsonl.from_lines(jsonl.to_lines(own.history)))
-    for result in (own, stored, failsim.run(export), failsim.replay(own.replay), sim.result({"quorum": "kept"})):
+    for result in (own, stored, run_once(export), failsim.replay(own.replay), sim.result({"quorum": "kept"})):
         assert (result.passed, result.failures) == (False, own.failures)
     assert failsim.check(export).passed is None
     assert "disk-full" in json.dumps(own.to_json())
@@ -145,7 +146,7 @@ MISTYPED = r"Set-ItemProperty HKLM:\SOFTWARE\Contoso\Order Port 81"
 def test_an_unexpected_rejected_edit_is_a_warning(command, options, codes):
     sim = failsim.Simulation(ORDERS)
     assert sim.do(command, **options).status == 1
-    for result in (sim.result(), failsim.run(failsim.loads(sim.to_yaml()))):
+    for result in (sim.result(), run_once(failsim.loads(sim.to_yaml()))):
         assert [warning.code for warning in result.all_warnings] == codes
         assert result.passed is True
         assert result.as_strict().passed is (not codes)

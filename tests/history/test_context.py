@@ -10,6 +10,7 @@ from failsim.history.jsonl import from_lines, to_lines
 from failsim.history.ledger import HistoryError
 from failsim.judge.verdict import Verdict
 from tests.support.builder import nodes
+from tests.support.runs import run_once
 from tests.support.saved_histories import assert_saved_verdict_is_equal
 
 KEY = r"HKLM\SOFTWARE\App"
@@ -39,7 +40,7 @@ PROCEDURES = {
 def test_a_saved_or_streamed_procedure_keeps_its_verdict(name):
     draft, passed = PROCEDURES[name]
     scenario = draft.load()
-    run = failsim.run(scenario)
+    run = run_once(scenario)
     assert run.passed is passed
     assert_saved_verdict_is_equal(run)
     assert to_lines(failsim.stream(scenario)) == to_lines(run.history)
@@ -56,7 +57,7 @@ def test_an_older_history_does_not_pass_after_an_error(name):
 
 def test_an_accepted_loss_stays_accepted():
     text = f"# failsim: ignore[wrong-node] on purpose\n{ON_PASSIVE_NODE}"
-    run = failsim.run(failsim.runbook("change.ps1", APP.load(), text=text))
+    run = run_once(failsim.runbook("change.ps1", APP.load(), text=text))
     assert [write.suppressed for write in run.writes] == [True]
     assert_saved_verdict_is_equal(run)
 
@@ -64,7 +65,7 @@ def test_an_accepted_loss_stays_accepted():
 @pytest.mark.parametrize("end", ["", "if errorlevel 1 exit /b"], ids=["the last line", "an exit"])
 def test_the_exit_code_of_a_failed_command_is_saved(end):
     text = f"reg add {KEY} /v Port /t REG_DWORD /d 81 /f\nreg query {KEY} /v Missing\n{end}"
-    run = failsim.run(failsim.runbook("change.cmd", APP.load(), text=text))
+    run = run_once(failsim.runbook("change.cmd", APP.load(), text=text))
     assert Verdict(from_lines(to_lines(run.history))).monitor.facts.exit_code == 1
     assert_saved_verdict_is_equal(run)
 
@@ -95,7 +96,7 @@ def test_a_stream_notices_a_copy_from_before_an_edit_without_a_checkpoint():
     scenario = APP.steps({"script": "\n".join(lines)}).load()
     streamed = Verdict(tuple(failsim.stream(scenario)))
     assert [warning.code for warning in streamed.all_warnings] == ["unchecked-loss"]
-    assert to_lines(streamed.history) == to_lines(failsim.run(scenario).history)
+    assert to_lines(streamed.history) == to_lines(run_once(scenario).history)
 
 
 def test_a_simulation_keeps_its_verdict():
@@ -109,9 +110,9 @@ def test_a_warning_is_saved_without_the_folder_of_its_file(tmp_path, monkeypatch
     path = tmp_path / "test.yaml"
     path.write_text(APP.cluster(release="2008 R2", quorum={"dynamic": True}).to_yaml(), encoding="utf-8")
     monkeypatch.chdir(tmp_path)
-    run = failsim.run(path)
+    run = run_once(path)
     assert str(path) in run.all_warnings[0].text
-    assert to_lines(run.history) == to_lines(failsim.run("test.yaml").history)
+    assert to_lines(run.history) == to_lines(run_once("test.yaml").history)
 
 
 def with_context(context):

@@ -4,14 +4,14 @@ from __future__ import annotations
 
 from msgspec.structs import replace
 
-import failsim
 from failsim.history import events
 from failsim.history.facts import facts_digest
 from tests.library import scenario
+from tests.support.runs import run_once
 
 
 def test_digest_ignores_wording_but_not_data() -> None:
-    history = failsim.run(scenario("offline-edit")).history
+    history = run_once(scenario("offline-edit")).history
     reworded = [
         replace(event, output="other words") if isinstance(event, events.Command) else event for event in history
     ]

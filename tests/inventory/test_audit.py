@@ -9,12 +9,13 @@ from pathlib import Path
 
 import pytest
 
-from failsim import ClusterError, audit, import_cluster, run, runbook
+from failsim import ClusterError, audit, import_cluster, runbook
 from failsim.inventory import read_cluster
 from failsim.registry import EMPTY, KeyPath, Value, write_reg
 from tests.inventory.collected import Planted, found
 from tests.sizes import sized
 from tests.support.command_line import called
+from tests.support.runs import run_once
 
 KEY = KeyPath.parse("SOFTWARE\\Contoso\\App")
 
@@ -123,7 +124,9 @@ def test_advised_commands_can_be_run(tmp_path: Path, build: int) -> None:
             if str(finding.kind) in kinds or not finding.advice:
                 continue
             kinds.add(str(finding.kind))
-            typed = run(runbook("advice.txt", import_cluster(folder), text="\n".join(finding.advice), on=finding.node))
+            typed = run_once(
+                runbook("advice.txt", import_cluster(folder), text="\n".join(finding.advice), on=finding.node)
+            )
             assert not typed.passed_over, finding.advice
             assert not any(write.fate == "rejected" for write in typed.writes), finding.advice
     assert kinds >= {"edited", "missing", "differs", "unprotected", "unsettled"}

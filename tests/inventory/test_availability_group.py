@@ -16,6 +16,7 @@ from failsim.simulated.run import start_run
 from failsim.sql_server.standard_registry import standard_registry
 from failsim.sql_server.template import Installation
 from tests.inventory.standins import Collector
+from tests.support.runs import run_once
 
 PRODUCT = r"SOFTWARE\Microsoft\Microsoft SQL Server"
 ROOT = rf"{PRODUCT}\MSSQL15.MSSQLSERVER"
@@ -75,7 +76,7 @@ def write(folder: Path, resources: list[dict[str, object]], **nodes: KeyTree | N
 
 
 def passes(folder: Path, script: str) -> bool | None:
-    return failsim.run(failsim.runbook("change.ps1", import_cluster(folder), text=script)).passed
+    return run_once(failsim.runbook("change.ps1", import_cluster(folder), text=script)).passed
 
 
 def flag_on(*servers: str) -> str:
@@ -193,7 +194,7 @@ def test_a_collected_group_follows_only_its_clustered_primary(
     key = KeyPath.parse(rf"{PRODUCT}\MSSQL15.CRM\MSSQLServer\HADR")
     tree = clustered().with_value(key, "HADR_Enabled", Value.dword(1))
     write(tmp_path, group("Sales", primary) + instance("N1", "N2"), N1=tree, N2=tree, N3=replica(instance=standalone))
-    result = failsim.run({"cluster": str(tmp_path), "steps": [{"fault": "crash", "node": primary}], "until": "20min"})
+    result = run_once({"cluster": str(tmp_path), "steps": [{"fault": "crash", "node": primary}], "until": "20min"})
     assert (result.resources["Sales"]["node"] if result.availability.roles["Sales"].online else None) == end
 
 

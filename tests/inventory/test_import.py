@@ -7,11 +7,12 @@ from pathlib import Path
 
 import pytest
 
-from failsim import import_cluster, load, run
+from failsim import import_cluster, load
 from failsim.inventory import read_cluster
 from failsim.registry import EMPTY, KeyPath, Value, write_reg
 from tests.inventory.collected import Planted
 from tests.support.command_line import called
+from tests.support.runs import run_once
 
 
 @pytest.mark.sampled(one_in=3)
@@ -25,7 +26,7 @@ def test_scenario_starts_in_the_collected_state(tmp_path: Path, seed: int) -> No
     for node, trees in planted.trees.items():
         for key, tree in trees.items():
             assert (scenario.registry[node].at(key) or EMPTY) == tree
-    states = {name: (end["state"], end["node"]) for name, end in run(scenario).to_json()["resources"].items()}
+    states = {name: (end["state"], end["node"]) for name, end in run_once(scenario).to_json()["resources"].items()}
     expected = {
         each.name: ("Online" if each.state == "Online" else "Offline", cluster.host(each)) for each in cluster.resources
     }

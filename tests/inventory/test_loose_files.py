@@ -20,6 +20,7 @@ from tests import sizes
 from tests.inventory.collected import Planted
 from tests.support.cmdlet_output import FORMS, as_json, as_table
 from tests.support.command_line import called
+from tests.support.runs import run_once
 
 KEY = KeyPath.parse("SOFTWARE\\Contoso\\Print Service")
 NODES = [{"Name": "NODE1", "State": "Up", "Id": "1"}, {"Name": "NODE2", "State": "Paused", "Id": "2"}]
@@ -61,7 +62,7 @@ def test_simulated_cmdlet_output_round_trips(tmp_path: Path) -> None:
         "steps:\n- {at: 1s, do: Get-ClusterNode}\n- {at: 2s, do: Get-ClusterGroup}\n"
         "- {at: 3s, do: Get-ClusterResource}\n"
     )
-    printed = [event.output for event in failsim.run(scenario).history if isinstance(event, events.Command)]
+    printed = [event.output for event in run_once(scenario).history if isinstance(event, events.Command)]
     (tmp_path / "session.txt").write_text("\r\n\r\n".join(printed), encoding="utf-8", newline="")
     (tmp_path / "checkpoints.json").write_text("", encoding="utf-8")  # it printed nothing: there are none
     nodes, groups, resources = described(read_cluster(tmp_path))

@@ -13,6 +13,7 @@ from failsim.registry import KeyPath, KeyTree, Type, Value, write_reg
 from failsim.sql_server.instance import PRODUCT_KEY
 from failsim.sql_server.settings import SETTINGS, address_setting, startup_parameter
 from tests.support.command_line import called
+from tests.support.runs import run_once
 
 APP = KeyPath.parse(r"SOFTWARE\Shop")
 KEY = f"HKLM:\\{APP}"
@@ -127,7 +128,7 @@ EXPECT = {"registry": {"A": {REG: {"Mode": "slow"}}}}
 @pytest.mark.parametrize("keys", [{"steps": [{"wait": "1s"}], "expect": EXPECT}, {"steps": [{"expect": EXPECT}]}])
 def test_an_expectation_of_masked_data_is_inconclusive(exports, tmp_path, keys):
     (tmp_path / "a.yaml").write_text(json.dumps({"scenario": "a", "cluster": str(exports), **keys}))
-    for result in (failsim.run(tmp_path / "a.yaml"), failsim.check(tmp_path / "a.yaml")):
+    for result in (run_once(tmp_path / "a.yaml"), failsim.check(tmp_path / "a.yaml")):
         assert result.passed is None
         assert "--show Mode" in result.unresolved[0].remedy
 

@@ -21,6 +21,7 @@ from failsim.inventory.to_scenario import build_scenario
 from tests import sizes
 from tests.inventory.lived import SERVICES, VENDOR, Lived
 from tests.support.collector import collected
+from tests.support.runs import run_once
 
 pytestmark = pytest.mark.slow  # needs another program, or a package outside the extra `quick`
 
@@ -66,7 +67,7 @@ def test_edit_kept_on_the_imported_cluster_is_kept_on_the_original(tmp_path: Pat
     scenario = failsim.load(tmp_path / "my.yaml")
     first, *others = scenario.steps
     steps = (*lived.run.scenario.steps, replace(first, when=others[0].when), *others)
-    promised, true = failsim.run(scenario), failsim.run(replace(lived.run.scenario, steps=steps))
+    promised, true = run_once(scenario), run_once(replace(lived.run.scenario, steps=steps))
     deletions = {step["as"] for step in document["steps"] if "reg delete" in step["do"]}
     reported = {label for label, fates in promised.fates.items() if {fate for fate, _ in fates} - SAFE_FATES}
     # An edit that is superseded by a reported edit carries no promise: the user is told that the value is at risk.

@@ -10,6 +10,7 @@ from failsim.inventory import read_cluster
 from failsim.inventory.to_scenario import build_scenario
 from failsim.simulated.run import start_run
 from tests.inventory.standins import STORAGE_SECRET, Collector
+from tests.support.runs import run_once
 
 pytestmark = pytest.mark.slow  # needs another program, or a package outside the extra `quick`
 
@@ -132,7 +133,7 @@ def test_feature_survives_the_round_trip(tmp_path, feature):
         imported = collect(tmp_path / name, parts)
         assert "not collected" not in imported.get("about", "").lower().replace("group sets are not collected", "")
         scenario = {"cluster": imported["cluster"], "steps": steps, "until": "5min", "expect": expect}
-        results = {failsim.run(scenario, seed=seed).passed for seed in range(8)}
+        results = {run_once(scenario, seed=seed).passed for seed in range(8)}
         assert (results == {True}) == passes, name
 
 

@@ -12,6 +12,7 @@ from failsim.inventory.settings import list_assumptions
 from failsim.syntax.dependency_expression import parse_dependency_expression
 from tests.support.cmdlet_output import FORMS
 from tests.support.command_line import called
+from tests.support.runs import run_once
 
 NODES = [
     {"Name": name, "State": "Up", "Id": str(number), "NodeWeight": weight, "BuildNumber": "20348"}
@@ -213,7 +214,7 @@ def test_start_on_one_node_is_not_completed_by_another(tmp_path):
 def test_a_node_that_was_not_up_is_a_warning(tmp_path, state):
     *others, last = EXPORTS["nodes"]
     scenario = failsim.import_cluster(export(tmp_path, {**EXPORTS, "nodes": [*others, {**last, "State": state}]}))
-    assert any(note.code == "ignored-state" for note in failsim.run(scenario).all_warnings) is (state != "Up")
+    assert any(note.code == "ignored-state" for note in run_once(scenario).all_warnings) is (state != "Up")
 
 
 def import_owners(folder, *resources, owner="N1"):

@@ -9,11 +9,12 @@ from typing import Any
 import pytest
 from msgspec.structs import replace
 
-from failsim import Scenario, ScenarioError, audit, check_procedure, import_cluster, load, loads, run, runbook
+from failsim import Scenario, ScenarioError, audit, check_procedure, import_cluster, load, loads, runbook
 from failsim.registry import EMPTY, KeyPath, Value, write_hive, write_reg
 from failsim.report.page.audit import render_audit_page
 from tests.inventory.collected import stamp
 from tests.support.command_line import called
+from tests.support.runs import run_once
 
 KEY = KeyPath.parse(r"SOFTWARE\Contoso\App")
 APP, OTHER = r"HKLM:\SOFTWARE\Contoso\App", r"HKLM:\SOFTWARE\Contoso\Other"
@@ -232,18 +233,18 @@ def test_a_batch_file_cannot_see_through_a_mask(cluster: Scenario, query: str) -
 
 def test_the_remedy_names_the_key_to_collect(cluster: Scenario) -> None:
     text = f"if (Test-Path {OTHER}) {{ Set-ItemProperty {APP} Port 1 }}"
-    (entry,) = run(replace(runbook("a.ps1", cluster, text=text), case=None, text="")).unresolved
+    (entry,) = run_once(replace(runbook("a.ps1", cluster, text=text), case=None, text="")).unresolved
     assert r"-Keys 'HKLM\SOFTWARE\Contoso\Other'" in entry.remedy
 
 
 @pytest.mark.parametrize("path", [f"{APP}\\Sub", r"HKLM:\SOFTWARE\Gone"])
 def test_key_missing_from_collected_data_is_known_to_be_absent(cluster: Scenario, path: str) -> None:
-    verdict = run(runbook("a.ps1", cluster, text=f"if (!(Test-Path {path})) {{ Set-ItemProperty {path} A 1 }}"))
+    verdict = run_once(runbook("a.ps1", cluster, text=f"if (!(Test-Path {path})) {{ Set-ItemProperty {path} A 1 }}"))
     assert ([write.fate for write in verdict.writes], list(verdict.unresolved)) == (["rejected"], [])
 
 
 def test_a_write_to_an_uncollected_key_is_judged_on_an_assumption(cluster: Scenario) -> None:
-    verdict = run(runbook("a.ps1", cluster, text=f"Set-ItemProperty {OTHER} Mode 1"))
+    verdict = run_once(runbook("a.ps1", cluster, text=f"Set-ItemProperty {OTHER} Mode 1"))
     assert [write.fate for write in verdict.writes] == ["unprotected"]
     assert any("Other was not collected" in entry.why for entry in verdict.assumptions)
 

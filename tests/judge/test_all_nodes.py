@@ -6,6 +6,7 @@ import pytest
 
 import failsim
 from tests.support.builder import do, fault, nodes
+from tests.support.runs import run_once
 
 CLUSTER = (
     nodes("ALDER", "BIRCH", profile="wsfc")
@@ -42,7 +43,7 @@ def edit(nodes: str, what: str) -> str:
     ],
 )
 def test_value_without_a_checkpoint(text: str, passed: bool) -> None:
-    assert failsim.run(failsim.runbook("a.ps1", CLUSTER.load(), text=text)).passed is passed
+    assert run_once(failsim.runbook("a.ps1", CLUSTER.load(), text=text)).passed is passed
 
 
 @pytest.mark.parametrize(("on_owner", "fate"), [(8, "kept"), (9, "lost")])
@@ -82,11 +83,11 @@ def test_startup_parameters_are_compared_whatever_their_numbers(on_a: str, on_b:
     cluster = REPLICAS.key(PARAMETERS, on="A", SQLArg3="-T4199").key(
         PARAMETERS, on="B", SQLArg3="-T4199", SQLArg4="-T1222"
     )
-    assert failsim.run(failsim.runbook("a.cmd", cluster, text="\n".join(lines))).passed is passed
+    assert run_once(failsim.runbook("a.cmd", cluster, text="\n".join(lines))).passed is passed
 
 
 @pytest.mark.parametrize(("flags", "passed"), [((1222, 3226), True), ((1222,), False)])
 def test_trace_flags_may_be_added_to_unknown_lists_in_any_order(flags: tuple[int, ...], passed: bool) -> None:
     add = "Set-DbaStartupParameter -Confirm:$false -SqlInstance"
     text = "\n".join([f"{add} A -TraceFlag 3226, 1222", *(f"{add} B -TraceFlag {flag}" for flag in flags)])
-    assert failsim.run(failsim.runbook("a.ps1", REPLICAS, text=text)).passed is passed
+    assert run_once(failsim.runbook("a.ps1", REPLICAS, text=text)).passed is passed

@@ -6,6 +6,7 @@ import pytest
 
 import failsim
 from tests.judge.two_nodes import FREE, KEY, case
+from tests.support.runs import run_once
 
 CLUSTER = r"""cluster:
   release: 2022
@@ -21,7 +22,7 @@ EDIT = r"reg add HKLM\SOFTWARE\Shop /t REG_DWORD /d 1 /f /v"
 DELETE = r"reg delete HKLM\SOFTWARE\Shop /f /v Missing"
 REMOTE = "steps: [{fault: crash, node: N2}, {script: 'Invoke-Command -ComputerName N2 { Get-Date }'%s}]"
 DOWN = "steps: [{do: Stop-ClusterGroup Shop}]\nexpect: {roles: {Shop: {%s}}}"
-COMMANDS = {"run": failsim.run, "check": partial(failsim.check, jobs=1), "sweep": partial(failsim.sweep, seeds=2)}
+COMMANDS = {"run": run_once, "check": partial(failsim.check, jobs=1), "sweep": partial(failsim.sweep, seeds=2)}
 
 CASES = {
     "rejected": (f"steps: [do: {MOVE}]", ["rejected"]),
@@ -73,7 +74,7 @@ def test_a_search_finds_a_rejection_that_the_default_timing_lacks():
         "steps: [{at: {between: [5s, 2min]}, do: Move-ClusterGroup Mail -Node N2}, {at: 30s, fault: crash, node: N2}]"
     )
     scenario = failsim.loads(CLUSTER + steps)
-    assert list_codes(failsim.run(scenario)) == []
+    assert list_codes(run_once(scenario)) == []
     for result in failsim.check(scenario), failsim.sweep(scenario, seeds=5), failsim.loss_map(scenario, "step/1/1"):
         assert set(list_codes(result)) == {"rejected"}
         assert result.as_strict().passed is False
@@ -97,20 +98,18 @@ def test_an_injected_command_is_not_called_a_step():
 
 def test_a_guard_that_stops_only_some_cases_is_no_warning():
     script = f"if ((Read-Host) -ne ''y'') {{ throw ''no'' }}; {EDIT} Timeout"
-    result = failsim.run(
-        failsim.loads(f"{CLUSTER}steps: [script: '{script}']\nexpect: {{changes: survive}}\ncases: all")
-    )
+    result = run_once(failsim.loads(f"{CLUSTER}steps: [script: '{script}']\nexpect: {{changes: survive}}\ncases: all"))
     assert (result.passed, result.all_warnings) == (True, ())
 
 
 @pytest.mark.parametrize("script", ["Write-Error 'wrong owner'", "Write-Error 'wrong owner'; exit 2"])
 def test_a_script_error_shows_the_last_message(script):
-    (warning,) = failsim.run(failsim.loads(f'{CLUSTER}steps: [script: "Get-ClusterGroup; {script}"]')).all_warnings
+    (warning,) = run_once(failsim.loads(f'{CLUSTER}steps: [script: "Get-ClusterGroup; {script}"]')).all_warnings
     assert "wrong owner" in warning.text
 
 
 def test_a_typo_is_listed_among_many_changes_of_one_command():
     values = {f"Name{letter * 3}": 1 for letter in "abcdefghijklmnopqrstuvwxyz"}
     registry = {"all": {KEY: values | {"Timeout": 1}, FREE: values | {"Timeuot": 2}}}
-    verdict = failsim.run(case(f"reg copy {FREE} {KEY} /f", registry=registry))
+    verdict = run_once(case(f"reg copy {FREE} {KEY} /f", registry=registry))
     assert [write.value for write in verdict.listed_writes if write.doubt] == ["Timeuot"]

@@ -9,6 +9,7 @@ from failsim.history.jsonl import from_lines, to_lines
 from failsim.judge.outages.availability import derive_availability
 from failsim.report.availability.run import describe_availability
 from failsim.report.next_step import suggest_next_step
+from tests.support.runs import run_once
 
 ROLE, AGENT = "SQL Server (P)", "SQL Server Agent (P)"
 STAYS = "properties: {RestartAction: 1}"
@@ -41,7 +42,7 @@ def invoke(*arguments):
 
 
 def run(text):
-    return failsim.run(failsim.loads(text))
+    return run_once(failsim.loads(text))
 
 
 def test_a_failed_agent_is_not_downtime():
@@ -113,14 +114,14 @@ def test_which_resources_are_auxiliary(resources, auxiliary):
     [("X: {auxiliary: true}", "no resource that is needed"), ("X: {auxiliary: true}, E: {depends_on: [X]}", "depends")],
 )
 def test_a_mark_without_effect_is_a_warning(resources, why):
-    result = failsim.run(typed(resources, "steps: [{at: 5s, fault: fail, resource: X}]"))
+    result = run_once(typed(resources, "steps: [{at: 5s, fault: fail, resource: X}]"))
     assert result.availability.roles["R"].outages[0].start == 5_000_000
     assert any(why in str(note) for note in result.all_warnings)
 
 
 def test_an_auxiliary_resource_that_runs_alone_is_needed():
     scenario = typed("E: {state: Offline}, X: {auxiliary: true}", "steps: [{at: 5s, fault: fail, resource: X}]")
-    (outage,) = failsim.run(scenario).availability.roles["R"].outages
+    (outage,) = run_once(scenario).availability.roles["R"].outages
     assert outage.reason.startswith("the process of X ended")
 
 
@@ -165,4 +166,4 @@ def test_a_review_does_not_advise_a_failover_for_the_agent(tmp_path):
     assert output.count("RestartAction 1 allows no failover") == 1
 
     invoke("survive", path, "--cell", f"start of {AGENT} on A", "--out", cell)
-    assert failsim.run(failsim.load(cell)).passed
+    assert run_once(failsim.load(cell)).passed

@@ -18,6 +18,7 @@ from failsim.report.console.scenario_result import show_scenario
 from failsim.report.console.terminal import console
 from failsim.report.failure_text import explain_failures
 from failsim.report.page.document import page
+from tests.support.runs import run_once
 
 SECOND = 1_000_000
 CRASH = "{at: 20s, fault: crash, node: A}"
@@ -31,7 +32,7 @@ def load(steps, expect="{}", cluster="release: 2022", nodes="A, B, C", role="", 
 
 
 def run(*parts, **named):
-    return failsim.run(load(*parts, **named))
+    return run_once(load(*parts, **named))
 
 
 @pytest.mark.parametrize(
@@ -275,7 +276,7 @@ def test_runbook_names_only_the_outages_of_the_script(script, line, tmp_path):
 def test_a_restart_takes_the_node_boot_time_if_it_is_set(step):
     def seconds_away(timing, seed=None):
         text = f"cluster: {{release: 2022, nodes: [A, B, C], timing: {{{timing}}}, groups: {{}}}}\nsteps: [{{{step}}}]"
-        history = failsim.run(failsim.loads(text), seed=seed).history
+        history = run_once(failsim.loads(text), seed=seed).history
         times = {each.state: each.at for each in history if isinstance(each, NodeState) and each.node == "A"}
         return round((times["Joining"] - times["Down"]) / SECOND)
 
@@ -331,7 +332,7 @@ def test_check_finishes_a_rolling_restart_with_a_range_of_boot_times():
 
 def _role_of(resources, steps):
     text = f"scenario: t\ncluster: {{nodes: [A, B], groups: {{G: {{resources: {resources}}}}}}}\nsteps: {steps}\n"
-    return failsim.run(failsim.loads(text)).availability.roles["G"]
+    return run_once(failsim.loads(text)).availability.roles["G"]
 
 
 def test_a_dependent_starts_again_if_its_dependency_is_restarted_while_it_stops():
@@ -391,7 +392,7 @@ def test_a_role_with_a_failed_resource_is_down(state, steps):
     )
     registry = r"{all: {HKLM\SOFTWARE\Intake: {Port: 10}}}"
     text = f"cluster: {cluster}\nregistry: {registry}\nsteps: [{steps}]\nuntil: 10min"
-    role = failsim.run(failsim.loads(text)).availability.roles["Billing"]
+    role = run_once(failsim.loads(text)).availability.roles["Billing"]
     assert not role.online
     assert "Intake" in role.outages[0].reason
 
@@ -421,5 +422,5 @@ def test_a_hung_alternative_is_an_outage_if_another_resource_needs_it(service, c
     resources = {"IP1": address, "IP2": address, "Name": name, "Svc": service}
     cluster = {"release": 2022, "nodes": ["A", "B"], "groups": {"App": {"resources": resources}}}
     steps = [{"at": "5s", "do": command}, {"at": "10s", "fault": "hang", "resource": hung, "for": "3s"}]
-    found = failsim.run({"cluster": cluster, "steps": steps})
+    found = run_once({"cluster": cluster, "steps": steps})
     assert sum(outage.length for outage in found.outages.get("App", ())) == seconds * SECOND

@@ -3,6 +3,7 @@
 import pytest
 
 import failsim
+from tests.support.runs import run_once
 
 LEDGER = r"""
 scenario: Two nodes, one service
@@ -31,7 +32,7 @@ REG = "Windows Registry Editor Version 5.00\n\n[HKEY_LOCAL_MACHINE\\SOFTWARE\\No
 def write_of(text, file="a.cmd", folder=None):
     cluster = failsim.loads(LEDGER)
     name = file if folder is None else folder / file
-    return next(iter(failsim.run(failsim.runbook(name, cluster, text=text)).writes))
+    return next(iter(run_once(failsim.runbook(name, cluster, text=text)).writes))
 
 
 @pytest.mark.parametrize(

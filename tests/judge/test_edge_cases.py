@@ -2,20 +2,20 @@
 
 import pytest
 
-import failsim
 from failsim.history.jsonl import from_lines
 from failsim.history.ledger import HistoryError
 from tests.judge.histories import ADD, KEY, MOVE, REMOVE, edit, scenario
+from tests.support.runs import run_once
 
 
 def test_write_that_changes_nothing_tears_no_save() -> None:
     step = f"on: N1, do: ['reg add {KEY} /v New /d 1 /f', 'reg add {KEY} /v Mode /d fast /f']"
-    assert failsim.run(scenario(step)).anomalies == ()
+    assert run_once(scenario(step)).anomalies == ()
 
 
 def test_value_that_is_set_again_on_another_node_is_not_resurrected() -> None:
     delete = f"on: N1, do: 'reg delete {KEY} /v Port /f'"
-    assert failsim.run(scenario(delete, MOVE, edit("N2", 82), MOVE)).anomalies == ()
+    assert run_once(scenario(delete, MOVE, edit("N2", 82), MOVE)).anomalies == ()
 
 
 def test_node_that_never_joined_does_not_have_the_newest_database() -> None:
@@ -26,13 +26,13 @@ def test_node_that_never_joined_does_not_have_the_newest_database() -> None:
         "at: 3min, fault: boot, node: N2",
         "at: 10min, fault: crash, node: N2",
     )
-    assert failsim.run(scenario(*steps)).writes[1].fate == "kept"
+    assert run_once(scenario(*steps)).writes[1].fate == "kept"
 
 
 @pytest.mark.parametrize("program", ["reg", "reg.exe", r"C:\Windows\System32\REG.EXE"])
 def test_direct_edit_of_the_database_has_one_cause(program: str) -> None:
     steps = rf"on: N2, do: '{program} add HKLM\Cluster /v X /d 1 /f'", "at: 1min, fault: crash, node: N2, for: 1min"
-    assert failsim.run(scenario(*steps)).writes[1].cause == "wrong-node"
+    assert run_once(scenario(*steps)).writes[1].cause == "wrong-node"
 
 
 @pytest.mark.parametrize("first", ["type: Network Name", "parameters: {ServiceName: Web}"])
@@ -40,17 +40,17 @@ def test_service_key_is_needed_on_the_owners_of_every_resource_that_runs_it(firs
     groups = f"G: {{resources: {{Web: {{{first}, possible_owners: [N1]}}}}}}"
     groups += ", H: {resources: {Site: {parameters: {ServiceName: Web}}}}"
     step = r"on: N1, do: 'reg add HKLM\SYSTEM\CurrentControlSet\Services\Web /v X /d 1 /f'"
-    assert failsim.run(scenario(step, groups=groups)).writes[1].fate == "unprotected"
+    assert run_once(scenario(step, groups=groups)).writes[1].fate == "unprotected"
 
 
 @pytest.mark.parametrize(("name", "passed"), [("$n", True), ("N1", False), ("N10", False)])
 def test_own_data_of_nodes_whose_names_overlap(name: str, passed: bool) -> None:
     loop = rf'$i = 0; foreach ($n in "N1", "N10") {{ $i++; reg add "\\$n\HKLM\SOFTWARE\X" /v P /d "{name}-$i" /f }}'
-    assert failsim.run(scenario(f"on: N1, shell: powershell, script: '{loop}'", nodes="N1, N10")).passed is passed
+    assert run_once(scenario(f"on: N1, shell: powershell, script: '{loop}'", nodes="N1, N10")).passed is passed
 
 
 def test_key_without_a_checkpoint_is_not_described_as_monitored() -> None:
-    story = failsim.run(scenario(REMOVE, edit("N1", 81), MOVE, ADD)).story(1, advice=False)
+    story = run_once(scenario(REMOVE, edit("N1", 81), MOVE, ADD)).story(1, advice=False)
     assert story[1].startswith("No checkpoint covered the key")
 
 
@@ -85,7 +85,7 @@ def test_handler_of_a_failed_start_is_checked_if_it_can_write(
         "steps": [{"on": "N1", "shell": "powershell", "script": script}],
         "expect": {"changes": "survive"},
     }
-    assert failsim.run(document).passed is passed
+    assert run_once(document).passed is passed
 
 
 def test_time_that_is_out_of_range_is_an_invalid_history() -> None:

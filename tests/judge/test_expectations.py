@@ -4,6 +4,7 @@ import pytest
 
 import failsim
 from tests.library import ROOT
+from tests.support.runs import run_once
 
 KEY = r"HKLM\SOFTWARE\Contoso\Spooler"
 TEXT = (ROOT / "scenarios" / "offline-edit.yaml").read_text(encoding="utf-8").split("expect:")[0]
@@ -36,4 +37,4 @@ TEXT = (ROOT / "scenarios" / "offline-edit.yaml").read_text(encoding="utf-8").sp
     ],
 )
 def test_failure_message_shows_expected_and_actual(expected, failure):
-    assert failsim.run(failsim.loads(f"{TEXT}expect:\n  {expected}\n")).failures[0] == failure
+    assert run_once(failsim.loads(f"{TEXT}expect:\n  {expected}\n")).failures[0] == failure

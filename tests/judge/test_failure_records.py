@@ -7,7 +7,6 @@ import pytest
 from msgspec.structs import replace
 
 import failsim
-from failsim.gate.known_failures import find_excuse
 from failsim.history.fates import Cause, Fate
 from failsim.judge.failures.failure import Failure, Subject
 from failsim.judge.failures.failure_wording import Found, Wanted
@@ -15,6 +14,7 @@ from failsim.judge.failures.stored_failures import get_failure, name_failure
 from failsim.judge.failures.uncertainty import AllCases
 from failsim.judge.loss_windows.loss_window import may_be_unavoidable
 from failsim.report.last_line import count_expectations
+from failsim.routes.known_failures import find_excuse
 from tests.support.failure_kinds import FAILING
 
 

@@ -2,11 +2,11 @@
 
 import pytest
 
-import failsim
 from failsim.history.fates import Cause
 from failsim.judge.fixes.advice import Advice, fixable_causes
 from failsim.judge.fixes.what_if import WhatIfEdit, would_survive
 from failsim.judge.tracking.history_index import HistoryIndex
+from tests.support.runs import run_once
 
 KEY = r"SOFTWARE\App"
 EDIT = {"on": "A", "do": rf"reg add HKLM\{KEY} /v Port /t REG_DWORD /d 8080 /f", "as": "edit"}
@@ -15,7 +15,7 @@ EDIT = {"on": "A", "do": rf"reg add HKLM\{KEY} /v Port /t REG_DWORD /d 8080 /f",
 def run(*steps, **settings):
     cluster = {"release": 2022, "nodes": ["A", "B"], "groups": {"G": {"resources": {"App": {"checkpoints": [KEY]}}}}}
     registry = {"all": {rf"HKLM\{KEY}": {"Port": 80}}}
-    return failsim.run({"cluster": cluster | settings, "registry": registry, "steps": list(steps)})
+    return run_once({"cluster": cluster | settings, "registry": registry, "steps": list(steps)})
 
 
 def test_an_untested_fix_still_says_how_to_continue():

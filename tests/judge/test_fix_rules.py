@@ -2,7 +2,6 @@
 
 import re
 
-import failsim
 from failsim.history.fates import Fate
 from failsim.history.notes import MAX_LISTED
 from failsim.judge.fixes.advice import SAMPLES, USE_CLUSTER_COMMAND, Advice
@@ -37,6 +36,7 @@ from tests.judge.two_nodes import (
     split,
 )
 from tests.support.builder import fault
+from tests.support.runs import run_once
 
 SUB = rf"{KEY}\Sub"
 SERVICE = rf"{SERVICES}\App"
@@ -359,6 +359,6 @@ def test_a_fix_delays_later_commands_and_faults_but_not_what_is_in_progress():
 
 
 def test_the_fix_for_a_hive_edit_is_not_another_hive_edit():
-    result = failsim.run(case(edit("B", key=r"HKLM\Cluster"), crash("B", 30), nodes="ABC"))
+    result = run_once(case(edit("B", key=r"HKLM\Cluster"), crash("B", 30), nodes="ABC"))
     assert not result.writes[1].advice
     assert f"Fix: {USE_CLUSTER_COMMAND}." in result.story(1)

@@ -15,6 +15,7 @@ from failsim.judge.verdict import Verdict
 from tests import sizes
 from tests.support.builder import Draft, do
 from tests.support.clusters import ONE_ROLE
+from tests.support.runs import run_once
 
 STOP, START = "Stop-ClusterResource R", "Start-ClusterResource R"
 REMOVE = r"Remove-ClusterCheckpoint -ResourceName R -CheckpointName 'SOFTWARE\R' -Force"
@@ -26,7 +27,7 @@ def port(data: int, node: str = "A") -> str:
 
 
 def run(*lines: str, file: str = "change.ps1", cluster: Draft = ONE_ROLE) -> Verdict:
-    return failsim.run(failsim.runbook(file, cluster.load(), text="\n".join(lines)))
+    return run_once(failsim.runbook(file, cluster.load(), text="\n".join(lines)))
 
 
 @pytest.mark.quick(one_in=2)

@@ -24,6 +24,7 @@ from tests.judge.two_nodes import (
     run,
     sharing,
 )
+from tests.support.runs import run_once
 
 OUTDATED = {"all": {KEY: {"Port": 80, "Database": "NEW"}}, "B": {KEY: {"Database": "OLD"}}}
 REVERTS = 'Database = "NEW" reverts to "OLD"'
@@ -115,7 +116,7 @@ def test_missing_and_surplus_entries_are_lost_settings():
 @pytest.mark.slow
 def test_each_interface_warns_if_nothing_expects_changes_to_survive():
     scenario = case(REMOVE, TO_B, ADD, registry=OUTDATED, expect={"resources": {"App": {"state": "Online"}}})
-    for result in (failsim.run(scenario), failsim.check(scenario), failsim.sweep(scenario, seeds=2, jobs=1)):
+    for result in (run_once(scenario), failsim.check(scenario), failsim.sweep(scenario, seeds=2, jobs=1)):
         assert result.passed is True
         assert [(note.code, REVERTS in note.text) for note in result.all_warnings] == [("unchecked-loss", True)]
 
@@ -125,7 +126,7 @@ def test_each_interface_warns_if_nothing_expects_changes_to_survive():
 def test_a_check_finds_a_move_while_the_checkpoint_is_removed(options):
     scenario = procedure(at(10, REMOVE), at(60, ADD), registry=OUTDATED, until="3min")
     scenario["may"] = [{"do": TO_B}]
-    assert failsim.run(scenario).passed is True
+    assert run_once(scenario).passed is True
     failures = check(as_scenario(scenario), **options).failing
     assert list(failures) == [f"settings: App: {REVERTS} on B ({ROLLED_BACK})"]
 

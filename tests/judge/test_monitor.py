@@ -21,6 +21,7 @@ from failsim.judge.state_key import FutureEvents, state_key
 from failsim.judge.tracking.monitor import Monitor, monitor_history
 from failsim.simulated.run import start_run
 from tests.reference.timeline import S, Timeline, generate, to_yaml
+from tests.support.runs import run_once
 
 CUT = 240 * S
 WRITES = ("set", "app", "delete", "delete-key", "parameter")
@@ -37,7 +38,7 @@ def verdict(monitor: Monitor) -> object:
 @pytest.mark.parametrize("seed", range(12))
 def test_copied_monitor_continues_independently(seed: int) -> None:
     profile = (Profile.NT4, Profile.WSFC)[seed % 2]
-    history = failsim.run(failsim.loads(to_yaml(generate(seed))), profile=profile).history
+    history = run_once(failsim.loads(to_yaml(generate(seed))), profile=profile).history
     history = (*history[:-1], replace(history[-1], context=None))  # the other monitors get only the events
     whole, middle = monitor_history(history), len(history) // 2
     first = Monitor(history[0])
@@ -111,7 +112,7 @@ steps:
 
 
 def test_reused_parts_of_a_state_key_are_current_and_copies_keep_theirs() -> None:
-    history = failsim.run(failsim.loads(RECONFIGURED)).history
+    history = run_once(failsim.loads(RECONFIGURED)).history
     changes = {"Saved", "CheckpointAdded", "CheckpointRemoved", "ResourceCreated", "ResourceMoved"}
     assert changes <= {type(event).__name__ for event in history}
     monitor = Monitor(history[0])

@@ -11,6 +11,7 @@ from failsim.registry import EMPTY, KeyPath, Type, Value, write_reg
 from failsim.scripts.runbook.fix import ONLINE_RECIPE, RECIPE, find_correction, give_up
 from failsim.scripts.runbook.owners import decide
 from failsim.scripts.runbook.search import CaseSearch, RunSettings
+from tests.support.runs import run_once
 
 APP, LOCAL = r"SOFTWARE\Contoso\App", r"SOFTWARE\Contoso\Agent"
 TCPIP = r"SYSTEM\CurrentControlSet\Services\Tcpip\Parameters"
@@ -87,7 +88,7 @@ def cluster(**registry):
 
 
 def advise(*commands, **registry):
-    advice = failsim.run(cluster(**registry) | {"steps": [{"do": each} for each in commands]}).writes[1].advised
+    advice = run_once(cluster(**registry) | {"steps": [{"do": each} for each in commands]}).writes[1].advised
     return advice.commands, advice.fix
 
 
@@ -109,7 +110,7 @@ def test_an_identity_gets_an_instruction_and_no_command(command, fix):
 def test_the_other_values_of_a_command_are_not_called_an_identity():
     values = {rf"HKLM\{LOCAL}": {"Port": 2, "Url": "https://node2"}}
     steps = [{"on": "NODE2", "do": rf"reg copy HKLM\{LOCAL} HKLM\{APP} /f"}]
-    writes = failsim.run(cluster(NODE2=values) | {"steps": steps}).writes
+    writes = run_once(cluster(NODE2=values) | {"steps": steps}).writes
     assert [writes[number].advised.fix for number in (1, 2)] == [UNCOVER, UNCOVER]
 
 

@@ -6,6 +6,7 @@ import failsim
 from failsim.history import jsonl
 from failsim.judge.verdict import Verdict
 from tests.support.clusters import ORDERS
+from tests.support.runs import run_once
 
 KEY = r"SOFTWARE\Contoso\Orders"
 MOVE = {"do": "Move-ClusterGroup Orders -Node NODE2"}
@@ -48,8 +49,8 @@ def test_warning(steps, expected):
 def test_a_recording_passes_only_in_its_own_timing():
     steps = [app(81, **{"as": "saved"}), {**MOVE, "at": {"between": ["5s", "9s"]}}]
     scenario = {**ORDERS, "applications": ["Orders"], "steps": steps, "expect": {"writes": {"saved": "kept"}}}
-    assert failsim.run(scenario).passed
-    other = failsim.run(scenario, seed=1)
+    assert run_once(scenario).passed
+    other = run_once(scenario, seed=1)
     assert other.passed is None
     assert "only a recording" in other.undecided[0]
     assert failsim.sweep(scenario, seeds=2).passed is None
@@ -60,6 +61,6 @@ def test_a_recording_passes_only_in_its_own_timing():
 
 def test_no_fix_is_confirmed_on_a_recording():
     steps = [edit(8080, on="NODE2"), MOVE]
-    advised = failsim.run({**ORDERS, "applications": ["Orders"], "steps": steps}).writes[1].advised
+    advised = run_once({**ORDERS, "applications": ["Orders"], "steps": steps}).writes[1].advised
     assert advised.fate is None
     assert "only a recording" in advised.fix

@@ -12,13 +12,14 @@ from failsim.judge.outages.obstacles import explain_obstacles
 from failsim.judge.outages.parts import Part, Phrase
 from failsim.judge.outages.stops import Stops
 from failsim.report.availability.run import describe_availability
+from tests.support.runs import run_once
 
 ONLY_ON_A = {"Web": {"resources": {"Svc": {"possible_owners": ["A"]}}}}
 
 
 def run(*steps, expect=None, **cluster):
     usual = {"release": "2022", "nodes": ["A", "B", "C"], "groups": {"Web": {"resources": {"Svc": {}, "Other": {}}}}}
-    return failsim.run({"scenario": "t", "cluster": usual | cluster, "steps": list(steps), "expect": expect or {}})
+    return run_once({"scenario": "t", "cluster": usual | cluster, "steps": list(steps), "expect": expect or {}})
 
 
 def do(at, command):
@@ -139,7 +140,7 @@ SQL_KEY = r"HKLM\SOFTWARE\Microsoft\Microsoft SQL Server\MSSQL15.MSSQLSERVER\MSS
 
 
 @pytest.mark.quick(one_in=4)
-@pytest.mark.parametrize("judge", [failsim.run, failsim.check])
+@pytest.mark.parametrize("judge", [run_once, failsim.check])
 @pytest.mark.parametrize(
     ("expect", "passed"),
     [({"writes": {"a: x": "kept", "a: y": "lost"}}, None), ({"registry": {"A": {SQL_KEY: {"x": "7"}}}}, False)],

@@ -4,12 +4,13 @@ from __future__ import annotations
 
 import failsim
 from tests.support.builder import nodes
+from tests.support.runs import run_once
 
 CLUSTER = nodes("A", "B").role("G", preferred_owners=["A"]).resource("G", "App").key(r"SOFTWARE\App", Port=80)
 
 
 def failures(text: str) -> tuple[str, ...]:
-    return failsim.run(failsim.runbook("change.txt", CLUSTER.load(), text=text)).failures
+    return run_once(failsim.runbook("change.txt", CLUSTER.load(), text=text)).failures
 
 
 def test_rejected_checkpoint_fails_the_procedure_and_names_the_line() -> None:

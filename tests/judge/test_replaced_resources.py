@@ -6,6 +6,7 @@ import pytest
 
 import failsim
 from tests.smoke.tables import REGISTRY, SERVICE, app, cluster, scenario
+from tests.support.runs import run_once
 
 CLUSTER = cluster(
     registry=REGISTRY | {"B": {r"HKLM\SOFTWARE\App": {"Workers": 1}}},
@@ -17,7 +18,7 @@ MOVE = "Move-ClusterGroup App -Node B"
 
 def run(commands, described=CLUSTER):
     steps = json.dumps([{"do": command} for command in commands])
-    return failsim.run(failsim.loads(scenario(cluster=described) + f"steps: {steps}\nexpect: {{changes: survive}}\n"))
+    return run_once(failsim.loads(scenario(cluster=described) + f"steps: {steps}\nexpect: {{changes: survive}}\n"))
 
 
 @pytest.mark.slow

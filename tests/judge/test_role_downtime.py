@@ -6,12 +6,13 @@ import pytest
 
 import failsim
 from tests.smoke.tables import app, cluster, scenario
+from tests.support.runs import run_once
 
 SECOND = 1_000_000
 
 
 def run(steps, design):
-    return failsim.run(failsim.loads(scenario(f"scenario: test\nsteps: {json.dumps(steps)}\nuntil: 20min", design)))
+    return run_once(failsim.loads(scenario(f"scenario: test\nsteps: {json.dumps(steps)}\nuntil: 20min", design)))
 
 
 @pytest.mark.slow

@@ -6,6 +6,7 @@ from itertools import product
 import pytest
 
 import failsim
+from tests.support.runs import run_once
 
 FIRST = {"App": ["Svc", "Old"], "Web": ["Site"]}
 CHANGES = {
@@ -25,7 +26,7 @@ def passes(commands, expect, *, in_step=False):
         document["steps"].append({"expect": expect})
     else:
         document["expect"] = expect
-    return failsim.run(failsim.loads(json.dumps(document))).passed
+    return run_once(failsim.loads(json.dumps(document))).passed
 
 
 @pytest.mark.slow

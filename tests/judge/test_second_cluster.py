@@ -3,6 +3,7 @@
 import pytest
 
 import failsim
+from tests.support.runs import run_once
 
 SPLIT_BRAIN = """
 cluster:
@@ -33,9 +34,9 @@ def expecting(expectation):
 )
 def test_the_final_state_of_a_role_is_inconclusive(expectation):
     scenario = expecting(expectation)
-    assert (failsim.run(scenario).passed, failsim.check(scenario).passed) == (None, None)
+    assert (run_once(scenario).passed, failsim.check(scenario).passed) == (None, None)
 
 
 @pytest.mark.slow
 def test_an_earlier_failover_still_fails():
-    assert failsim.run(expecting("roles: {Billing: {max_failovers: 0}}")).passed is False
+    assert run_once(expecting("roles: {Billing: {max_failovers: 0}}")).passed is False

@@ -1,6 +1,7 @@
 """Rules of explanations and warnings that no scenario of the library reaches."""
 
 import failsim
+from tests.support.runs import run_once
 
 KEY = r"HKLM\SOFTWARE\App"
 GROUPS = {
@@ -16,14 +17,14 @@ def load(steps, **cluster):
 
 def test_a_loss_names_the_setting_that_prevents_the_save():
     steps = [{"do": f"reg add {KEY} /v Port /d 1 /f", "on": "A"}, {"wait": "1min"}, {"fault": "crash", "node": "A"}]
-    (write,) = failsim.run(load(steps, engine={"saves_on_change": False})).writes
+    (write,) = run_once(load(steps, engine={"saves_on_change": False})).writes
     assert "App was online, but this cluster does not save changes as they happen" in " ".join(write.why)
 
 
 def test_the_move_of_another_role_does_not_reset_a_restart_count():
     fail, wait = {"fault": "fail", "resource": "App"}, {"wait": "1min"}
     moved, unmoved = (
-        failsim.run(load([fail, wait, *between, wait, fail])).availability.roles["G"].outages[-1].reason
+        run_once(load([fail, wait, *between, wait, fail])).availability.roles["G"].outages[-1].reason
         for between in ([{"do": "Move-ClusterGroup H -Node B -Wait 0"}], [{"wait": "0s"}])
     )
     assert "RestartThreshold" in moved

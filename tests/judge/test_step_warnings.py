@@ -7,6 +7,7 @@ import failsim
 from failsim.cli import main
 from failsim.history.notes import WARNING_CODES
 from failsim.rules import RULES, WARNINGS
+from tests.support.runs import run_once
 from tests.support.scrambled_notes import scramble_notes
 
 CLUSTER = """\
@@ -51,7 +52,7 @@ def invoke(*arguments):
     ],
 )
 def test_a_check_before_the_cluster_reacts_is_a_warning(load, steps):
-    assert "early-check" in list_codes(failsim.run(load(steps)))
+    assert "early-check" in list_codes(run_once(load(steps)))
 
 
 def test_a_check_of_every_timing_warns_too(load):
@@ -73,7 +74,7 @@ def test_a_check_of_every_timing_warns_too(load):
     ],
 )
 def test_no_warning_if_the_fault_does_not_end_what_was_checked(load, steps):
-    result = failsim.run(load(steps))
+    result = run_once(load(steps))
     assert result.passed
     assert "early-check" not in list_codes(result)
 
@@ -81,7 +82,7 @@ def test_no_warning_if_the_fault_does_not_end_what_was_checked(load, steps):
 @pytest.mark.parametrize(("within", "warns"), [("2s", True), ("5min", False)])
 def test_a_recovery_counts_only_in_the_allowed_time(load, within, warns):
     cluster = CLUSTER.replace("[N1, N2]", "[N1, N2, N3]")
-    result = failsim.run(load(f"{{fault: partition, node: N1}}, {ONLINE % f', within: {within}'}", cluster))
+    result = run_once(load(f"{{fault: partition, node: N1}}, {ONLINE % f', within: {within}'}", cluster))
     assert list_codes(result) == ["early-check"] * warns
 
 
@@ -115,7 +116,7 @@ def test_an_expected_error_is_shown_and_must_not_be_an_unknown_name(load, script
 def test_an_unknown_name_is_found_whatever_its_wording(load, monkeypatch):
     scramble_notes(monkeypatch)
     scenario = load("{script: Move-ClusterGroup Shpo -ErrorAction Stop, fails: true}")
-    assert list_codes(failsim.run(scenario)) == ["unintended-error"]
+    assert list_codes(run_once(scenario)) == ["unintended-error"]
 
 
 @pytest.mark.parametrize("code", WARNING_CODES)
@@ -131,9 +132,9 @@ def test_every_warning_has_a_page(code):
 def test_a_cluster_file_and_a_scenario_both_accept_warnings(load, tmp_path):
     (tmp_path / "cluster.yaml").write_text(f"{CLUSTER}accept_warnings: early-check\n", encoding="utf-8")
     steps = f"{NO_QUORUM}, {ONLINE % ''}, {{wait: 1min}}, {{fault: crash, node: N2}}"
-    assert list_codes(failsim.run(load(steps))) == ["ineffective-fault", "early-check"]
-    assert list_codes(failsim.run(load(steps, "cluster: cluster.yaml\n"))) == ["ineffective-fault"]
-    assert not list_codes(failsim.run(load(steps, "cluster: cluster.yaml\naccept_warnings: [ineffective-fault]\n")))
+    assert list_codes(run_once(load(steps))) == ["ineffective-fault", "early-check"]
+    assert list_codes(run_once(load(steps, "cluster: cluster.yaml\n"))) == ["ineffective-fault"]
+    assert not list_codes(run_once(load(steps, "cluster: cluster.yaml\naccept_warnings: [ineffective-fault]\n")))
 
 
 @pytest.mark.slow
@@ -159,4 +160,4 @@ def test_survive_and_runbook_accept_the_warnings_of_a_cluster_file(tmp_path, acc
 )
 def test_a_subnet_threshold_that_sites_override_is_a_warning(load, properties, warns):
     cluster = f"{CLUSTER}  sites: {{A: [N1], B: [N2]}}\n  properties: {{{properties}}}\n"
-    assert list_codes(failsim.run(load("{wait: 1s}", cluster))) == ["ignored-setting"] * warns
+    assert list_codes(run_once(load("{wait: 1s}", cluster))) == ["ignored-setting"] * warns

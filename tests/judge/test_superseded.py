@@ -4,6 +4,7 @@ import pytest
 
 import failsim
 from tests.judge.histories import ADD, KEY, MOVE, OFFLINE, ONLINE, REMOVE, edit, scenario
+from tests.support.runs import run_once
 
 CRASH = "at: 2s, fault: crash, node: N1"
 LATER = f"at: 5min, {edit('N2', 82)}"
@@ -44,7 +45,7 @@ CASES = {
 
 @pytest.mark.parametrize(("steps", "fates"), CASES.values(), ids=CASES)
 def test_fates(steps: tuple[str, ...], fates: str) -> None:
-    run = failsim.run(scenario(*steps))
+    run = run_once(scenario(*steps))
     assert [write.fate for write in run.writes] == fates.split()
     assert run.passed is ("lost" not in fates)
 

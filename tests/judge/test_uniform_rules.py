@@ -5,6 +5,7 @@ import pytest
 import failsim
 from tests.judge.tables import table
 from tests.judge.two_nodes import FREE, SERVICES, case, delete, describe_fates, edit, on, procedure, run, script
+from tests.support.runs import run_once
 
 LSA = r"HKLM:\SYSTEM\CurrentControlSet\Control\Lsa\Audit"
 INSTANCE = r"HKLM\SOFTWARE\Microsoft\Microsoft SQL Server\MSSQL15.MSSQLSERVER"
@@ -33,7 +34,7 @@ def test_a_node_on_which_the_script_found_the_data_counts_until_the_script_chang
         f"Invoke-Command A {{ Set-ItemProperty {LSA} Level 5 }}",
         f"{later} }}",
     )
-    verdict = failsim.run(failsim.runbook("a.ps1", case(nodes="BA"), text="\n".join(lines)))
+    verdict = run_once(failsim.runbook("a.ps1", case(nodes="BA"), text="\n".join(lines)))
     expected = [] if is_kept else ["writes: line 2 on A: expected kept or superseded, found unprotected"]
     assert [line for line in verdict.failures if "line 3" not in line] == expected
     assert verdict.passed is (is_kept and not later)
@@ -105,7 +106,7 @@ def undo_with(kind, node):
     },
 )
 def test_an_undo_must_leave_one_type_on_all_nodes(steps, passed):
-    assert failsim.run(procedure(edit("A", key=FREE), edit("B", key=FREE), *steps)).passed is passed
+    assert run_once(procedure(edit("A", key=FREE), edit("B", key=FREE), *steps)).passed is passed
 
 
 @pytest.mark.slow
@@ -120,7 +121,7 @@ def test_an_undo_of_unlisted_data_must_leave_one_type_on_all_nodes(on_b, passed)
                 Set-ItemProperty {LSA} Level $old -Type $kind
             }}
         }}"""
-    assert failsim.run(failsim.runbook("a.ps1", case(), text=text)).passed is passed
+    assert run_once(failsim.runbook("a.ps1", case(), text=text)).passed is passed
 
 
 @table("on_b, fate", {"same type": ("String", "kept"), "another type": ("ExpandString", "unprotected")})

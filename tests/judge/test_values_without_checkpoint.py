@@ -7,11 +7,12 @@ import pytest
 
 import failsim
 from tests.smoke.tables import cluster, scenario
+from tests.support.runs import run_once
 
 
 def passes(steps, nodes="AB"):
     text = scenario(cluster=cluster(nodes)) + f"steps: {json.dumps(steps)}\nexpect: {{changes: survive}}\n"
-    return failsim.run(failsim.loads(text)).passed
+    return run_once(failsim.loads(text)).passed
 
 
 def set_mode(node, data):

@@ -33,6 +33,7 @@ from tests.judge.two_nodes import (
     script,
 )
 from tests.support.builder import fault
+from tests.support.runs import run_once
 
 LABEL = {"as": "edit"}
 FREEZE = at(59, fault("freeze", "A"))
@@ -141,7 +142,7 @@ def on_b(line):
 
 
 def run_script(*lines):
-    return failsim.run(failsim.runbook("a.ps1", case(), text="\n".join(lines)))
+    return run_once(failsim.runbook("a.ps1", case(), text="\n".join(lines)))
 
 
 @pytest.mark.quick(one_in=4)

@@ -4,9 +4,9 @@ By default, the cluster has the nodes A and B. The role G runs on A, and its res
 No checkpoint covers `FREE`. Both keys start with Port = 80. A step is a command, or a mapping as in a scenario file.
 """
 
-import failsim
 from failsim.judge.verdict import Verdict
 from tests.support.builder import Draft, do, fault
+from tests.support.runs import run_once
 
 KEY, FREE = r"HKLM\SOFTWARE\App", r"HKLM\SOFTWARE\Free"
 SERVICES = r"HKLM\SYSTEM\CurrentControlSet\Services"
@@ -92,7 +92,7 @@ def sharing(owner, **settings):
 
 def run(scenario):
     """Run a scenario. Its fixes come from the judge's rules alone, so no search corrects them."""
-    result = failsim.run(scenario)
+    result = run_once(scenario)
     return Verdict(result.history, monitor=result.monitor, uncertainty=result.uncertainty)
 
 

@@ -15,6 +15,7 @@ from random import Random
 import failsim
 from failsim.cli import main
 from failsim.explore.reruns.unmeasured import list_unmeasured
+from tests.support.runs import run_once
 
 SHARE = {"model": "NodeAndFileShareMajority", "witness": r"\\FS\Witness"}
 RESOURCES = ("groups", "Role", "resources")
@@ -123,7 +124,7 @@ def _state_slow_times(document: dict) -> dict:
 
 
 def _run(document: dict, seed: int | None) -> failsim.Run:
-    return failsim.run(failsim.loads(json.dumps(document)), seed=seed)
+    return run_once(failsim.loads(json.dumps(document)), seed=seed)
 
 
 def _answer(document: dict, seed: int | None) -> object:

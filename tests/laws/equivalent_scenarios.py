@@ -9,11 +9,11 @@ from copy import deepcopy
 from random import Random
 from typing import Any
 
-import failsim
 from failsim.history import events
 from failsim.judge.verdict import Verdict
 from failsim.report.availability.run import describe_availability
 from tests.laws.random_scenarios import FAULTS, MAINTENANCE, Layout, Step, random_scenario
+from tests.support.runs import run_once
 
 NAMES = ("SQL1", "SQL10", "SQL11", "XSQL1", "ZED", "ALPHA", "Q", "db2", "rash", "quo")
 """Some contain others, or are part of a word in a reason, and they sort differently."""
@@ -83,7 +83,7 @@ def compare_names(seed: int) -> tuple[dict[str, Any], dict[str, Any]]:
     """The renamed result of a scenario, and the result of the renamed scenario."""
     scenario = make_scenario(seed)
     names = dict(zip(scenario["cluster"]["nodes"], Random(f"names {seed}").sample(NAMES, 5), strict=False))
-    return rename(observe(failsim.run(scenario)), names), rename(observe(failsim.run(rename(scenario, names))), {})
+    return rename(observe(run_once(scenario)), names), rename(observe(run_once(rename(scenario, names))), {})
 
 
 def add_settings(layout: Layout) -> list[Step]:
@@ -143,7 +143,7 @@ def make_settings_pair(seed: int) -> tuple[dict[str, Any], dict[str, Any]]:
 
 def compare_settings(seed: int) -> tuple[dict[str, Any], dict[str, Any]]:
     """The results of both. The law does not apply if the cluster loads an older database and so loses a setting."""
-    in_file, by_step = map(failsim.run, make_settings_pair(seed))
+    in_file, by_step = map(run_once, make_settings_pair(seed))
     if any(isinstance(event, events.DatabaseLoaded) and event.undone for event in by_step.history):
         return {}, {}
     return observe(in_file), observe(by_step)

@@ -12,11 +12,12 @@ import failsim
 from failsim.history import events
 from tests.laws.random_scenarios import GAPS_MS, OLD_RELEASES, random_scenario
 from tests.support.disaster_recovery import has_distant_copy
+from tests.support.runs import run_once
 
 
 def find_violations(scenario: dict[str, Any], seed: int | None = None) -> list[str]:
     """Run the scenario, and describe each step that never ends, and each node or role that does not return."""
-    run = failsim.run(scenario, seed=seed)
+    run = run_once(scenario, seed=seed)
     end = run.history[-1]
     assert isinstance(end, events.End)
     nodes = {event.node: event.state for event in run.history if isinstance(event, events.NodeState)}
@@ -44,7 +45,7 @@ def without_repairs(seed: int) -> dict[str, Any]:
 
 def find_abandoned_roles(scenario: dict[str, Any], seed: int | None = None) -> list[str]:
     """Run the scenario, and describe each role that is down although a possible owner is a working member."""
-    run = failsim.run(scenario, seed=seed)
+    run = run_once(scenario, seed=seed)
     members = scenario["cluster"]["nodes"]
     members = next((event.members for event in reversed(run.history) if isinstance(event, events.View)), members)
     states = {event.node: event.state for event in run.history if isinstance(event, events.NodeState)}

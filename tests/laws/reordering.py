@@ -9,6 +9,7 @@ from typing import Any
 import failsim
 from failsim.explore.check import check
 from tests.laws.random_scenarios import FAULTS, MAINTENANCE, Layout, Step, random_scenario
+from tests.support.runs import run_once
 
 Document = dict[str, Any]
 LAWFUL = ("passes", "fails", "disclosed")
@@ -31,7 +32,7 @@ def make_scenario(seed: int) -> Document:
         for group in {group["owner"]: group for group in cluster["groups"].values()}.values():
             group.setdefault("properties", {})["AntiAffinityClassNames"] = ["apart"]
 
-    verdict, name = failsim.run(scenario), random.choice(list(cluster["groups"]))
+    verdict, name = run_once(scenario), random.choice(list(cluster["groups"]))
     role, resource = verdict.availability.roles[name], verdict.resources[f"{name}App"]
     expectations = [
         {"roles": {name: {"online": True}}},

@@ -8,11 +8,11 @@ from pathlib import Path
 import pytest
 from click.testing import CliRunner
 
-import failsim
 from failsim.cli import main
-from failsim.gate.scenario_tests import RunSettings, judge_scenario
+from failsim.routes.tests import RunSettings, judge_scenario
 from failsim.scenario.discovery import load_discovered
 from failsim.syntax.yaml_document import ScenarioError
+from tests.support.runs import run_once
 
 CLUSTER = r"""cluster:
   release: 2019
@@ -63,7 +63,7 @@ def list_failing() -> Iterator[str]:
     for path in sorted(Path("scenarios").glob("*.yaml")):
         try:
             for scenario in load_discovered(str(path)):
-                result = judge_scenario(scenario, failsim.run(scenario), RunSettings(strict=True))
+                result = judge_scenario(scenario, run_once(scenario), RunSettings(strict=True))
                 yield from (f"{scenario.file}: {line}" for line in result.reasons if not result.expected_failure)
         except ScenarioError as error:
             yield str(error)

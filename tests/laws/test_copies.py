@@ -14,6 +14,7 @@ from tests import sizes
 from tests.explore.attack import CROWDED, budget
 from tests.laws.copies import KINDS, ROLE, Account, random_cluster, random_fault, random_scenario, seconds
 from tests.support.regressions import regression
+from tests.support.runs import run_once
 
 MILLISECOND = 1000
 
@@ -22,7 +23,7 @@ def check_seed(seed: int) -> Counter[str]:
     """Assert the law for one scenario. Odd seeds also pick the choices of their run."""
     kind = KINDS[seed % len(KINDS)]
     scenario = random_scenario(seed, kind)
-    account = Account(scenario, kind, failsim.run(scenario, seed=seed if seed % 2 else None))
+    account = Account(scenario, kind, run_once(scenario, seed=seed if seed % 2 else None))
     violation = account.find_violation()
     assert violation is None, f"{violation}\n{json.dumps(scenario)}"
     return Counter({"compared" if account.has_missed_writes else "skipped": 1})
@@ -39,7 +40,7 @@ def check_takeover(seed: int) -> None:
     absence = {"at": "10s", "for": "600s", **random_fault(draw, kind, cluster, "B")}
     loss = {"at": "30000s", **random_fault(draw, kind, cluster, "A")}  # after the FailoverPeriod of six hours
     scenario = {"cluster": cluster, "steps": draw.choice(([loss], [absence, loss])), "until": "30300s"}
-    role = failsim.run(scenario, seed=seed if seed % 2 else None).availability.roles[ROLE]
+    role = run_once(scenario, seed=seed if seed % 2 else None).availability.roles[ROLE]
     assert role.online, f"{role.outages[-1].reason}\n{json.dumps(scenario)}"
 
 
@@ -50,7 +51,7 @@ def check_search(seed: int) -> Counter[str]:
     for step in [step for step in scenario["steps"] if "for" in step][:1]:
         length = seconds(step["for"])
         step["for"] = {"between": [f"{max(1, length - 10)}s", f"{length + 10}s"]}
-    worst = max(failsim.run(scenario, seed=each).availability.roles[ROLE].downtime for each in range(8))
+    worst = max(run_once(scenario, seed=each).availability.roles[ROLE].downtime for each in range(8))
     if worst < 2 * MILLISECOND:
         return Counter(skipped=1)
 
@@ -72,12 +73,12 @@ def test_a_current_copy_takes_over(seed: int) -> None:
 
 def test_a_removed_node_does_not_fail_the_witness_of_its_successor() -> None:
     """The isolated owner's check of the witness is due at the moment when another node takes the witness over."""
-    assert failsim.run(**regression("a removed node checks the witness")).availability.roles[ROLE].online
+    assert run_once(**regression("a removed node checks the witness")).availability.roles[ROLE].online
 
 
 def test_a_frozen_member_does_not_make_up_for_an_absent_one_that_is_behind() -> None:
     stored = regression("a pool has a frozen and an outdated member")
-    assert Account(stored["scenario"], "pool", failsim.run(**stored)).find_violation() is None
+    assert Account(stored["scenario"], "pool", run_once(**stored)).find_violation() is None
 
 
 @pytest.mark.slow
@@ -98,7 +99,7 @@ def test_the_account_finds_a_takeover_that_comes_too_early(kind: str) -> None:
         {"cluster": cluster | {"timing": {"replica_synchronization": time}}, "steps": steps, "until": "2000s"}
         for time in ("60s", "600s")
     )
-    takeover = failsim.run(fast)
+    takeover = run_once(fast)
     assert Account(fast, kind, takeover).find_violation() is None
     assert "missed writes" in str(Account(slow, kind, takeover).find_violation())
-    assert Account(slow, kind, failsim.run(slow)).find_violation() is None
+    assert Account(slow, kind, run_once(slow)).find_violation() is None

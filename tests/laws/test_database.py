@@ -45,6 +45,7 @@ from failsim.simulated.disk import QuorumDisk
 from failsim.simulated.run import start_run
 from tests import sizes
 from tests.crashes.disk import Disk
+from tests.support.runs import run_once
 
 CLUSTER = """scenario: updates and crashes
 cluster:
@@ -106,7 +107,7 @@ def test_an_update_is_in_every_member_or_in_none_whoever_dies(dies: str, fault: 
         if not refused and not any(isinstance(each, events.Command) and each.error for each in history):
             assert held == {1}, "it was acknowledged"
         outcomes.add(held.pop())
-        failsim.run(lines(UPDATE, f"at: {point}ms, fault: {fault}, node: {dies}"))  # the judge takes what came of it
+        run_once(lines(UPDATE, f"at: {point}ms, fault: {fault}, node: {dies}"))  # the judge takes what came of it
     assert outcomes == ({1} if dies == "N3" else {None, 1})
 
 
@@ -137,7 +138,7 @@ def test_an_update_waits_for_the_one_before_it() -> None:
         pass
     run.finish()
     assert {port(run, node) for node in ("N1", "N2", "N3")} == {2}
-    fates = failsim.run(lines(first, second.replace("10s", "10050ms"))).writes
+    fates = run_once(lines(first, second.replace("10s", "10050ms"))).writes
     assert [str(each.fate) for each in fates] == ["superseded", "kept"]
 
 
@@ -230,7 +231,7 @@ def judged_whole(seed: int) -> None:
     found = run.world.disk.recovered("N1")
     if run.world.database.underway is None:
         assert (None if found.copy is None else found.copy.root) == run.world.database.disk, f"seed {seed}"
-    assert failsim.run(timeline(seed)).history == history
+    assert run_once(timeline(seed)).history == history
 
 
 # --- the log ----------------------------------------------------------------------------------------------------

@@ -26,6 +26,7 @@ import pytest
 import failsim
 from tests import sizes
 from tests.support.regressions import regression
+from tests.support.runs import run_once
 
 KEY = r"HKLM\SOFTWARE\Contoso\Orders"
 VALUES = ("Port", "Limit")
@@ -175,9 +176,7 @@ def check_seed(seed: int) -> Counter[str]:
 
 
 def test_a_late_save_is_rejected_although_the_new_owner_could_not_claim_the_disk() -> None:
-    (write,) = (
-        each for each in failsim.run(**regression("a thawed owner saves after a disk fault")).writes if each.value
-    )
+    (write,) = (each for each in run_once(**regression("a thawed owner saves after a disk fault")).writes if each.value)
     assert (write.fate, write.cause) == ("stranded", "unsaved")
 
 

@@ -9,10 +9,10 @@ from random import Random
 
 import pytest
 
-import failsim
 from failsim.history.service_state import ObservedState
 from tests import sizes
 from tests.laws.random_scenarios import QUORUMS, Layout, crash, kill_service, lose_witness, partition
+from tests.support.runs import run_once
 
 DURATIONS = ("2min", "5min", "20min")
 """These are long, so that no race with a heartbeat decides the result."""
@@ -35,7 +35,7 @@ def draw_scenario(random):
 
 
 def observe(scenario):
-    run = failsim.run(scenario)
+    run = run_once(scenario)
     others = ObservedState(run.history[0], run.history).nodes.items()
     up = [node for node, state in others if state == "Up" and node != scenario["steps"][0]["node"]]
     return up, run.availability.roles["Web"].online

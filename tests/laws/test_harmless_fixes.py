@@ -14,6 +14,7 @@ from failsim.scripts.runbook.fix import find_correction
 from failsim.scripts.runbook.repair.checkpoint_removal import HAS_DRY_RUN, UNKNOWN_VALUES
 from failsim.syntax.sequences import select_instances
 from tests.support.builder import nodes
+from tests.support.runs import run_once
 
 SHOP = (
     nodes("N1", "N2", release=2022)
@@ -37,7 +38,7 @@ def correct(file, text):
 
 
 def run_other(file, text):
-    return failsim.run(load(file, text, "other"))
+    return run_once(load(file, text, "other"))
 
 
 def list_changes(verdict):
@@ -124,7 +125,7 @@ def name_rows(**tables):
 @pytest.mark.parametrize(("file", "is_fixed", "edits"), name_rows(ps1=DRY_POWERSHELL, cmd=DRY_BATCH))
 def test_a_dry_run_of_a_corrected_script_changes_nothing(file, is_fixed, edits):
     text = OFFLINE[file].replace("EDITS", edits)
-    assert list_changes(failsim.run(load(file, text)))
+    assert list_changes(run_once(load(file, text)))
     assert not list_changes(run_other(file, text))
 
     fix = correct(file, text)
@@ -221,7 +222,7 @@ PLACES = {
 @pytest.mark.parametrize("place", PLACES)
 def test_a_routine_that_copies_values_copies_all_of_them(place, file, is_fixed, edits):
     alone = f"{HEAD}\n{edits}"
-    edited = list_edited(run_other(file, alone)) | list_edited(failsim.run(load(file, alone)))
+    edited = list_edited(run_other(file, alone)) | list_edited(run_once(load(file, alone)))
 
     fix = correct(file, PLACES[place].replace("EDITS", edits))
     if not fix.refusal:

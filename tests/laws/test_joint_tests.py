@@ -8,10 +8,10 @@ from click.testing import CliRunner
 from failsim.cli.report import report
 from failsim.driver.core.budget import use_budget
 from failsim.gate import suite_parts
-from failsim.gate.scenario_tests import RunSettings
 from failsim.gate.suite_joint import join_tests
 from failsim.gate.suite_parts import judge_test, share_results
 from failsim.limits.time_limit import Limits
+from failsim.routes.tests import RunSettings
 from tests.support.joint_suite import CRASH, ROLES, WAIT, write_suite
 
 CHECK = RunSettings(strict=True, check=True)

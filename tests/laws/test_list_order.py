@@ -6,6 +6,7 @@ import failsim
 from failsim.design.table import list_assumptions
 from tests import sizes
 from tests.laws.reordering import LAWFUL, compare_orders, find_note, list_orders
+from tests.support.runs import run_once
 
 CLOUD = {"model": "CloudWitness", "witness": "store1"}
 MAJORITY = {"model": "NodeMajority"}
@@ -23,7 +24,7 @@ def split(one, other, at="10s"):
 
 
 def assert_only_the_search_fails(document, departure):
-    assert failsim.run(document).passed
+    assert run_once(document).passed
     checked = failsim.check(document)
     assert checked.passed is False
     assert any(departure in line for shown in checked.failing.values() for line in shown.departures)
@@ -101,7 +102,7 @@ def test_a_majority_acts_whichever_node_is_cut_off():
     ]
     expect = {"resources": {"S": {"node": "B"}}, "writes": {"edit": "kept"}}
     for document in list_orders(scenario("ABC", steps, expect, quorum=MAJORITY)):
-        assert failsim.run(document).passed, document["cluster"]["nodes"]
+        assert run_once(document).passed, document["cluster"]["nodes"]
 
 
 @pytest.mark.parametrize(

@@ -18,6 +18,7 @@ from tests import sizes
 from tests.laws.membership import timeline
 from tests.support.majority_invariants import broken_laws
 from tests.support.regressions import each_regression
+from tests.support.runs import run_once
 
 MODELS = (None, Model.NODE_MAJORITY, Model.NODE_AND_SHARE)
 
@@ -87,7 +88,7 @@ def test_the_cluster_recovers_if_the_disk_owner_freezes_briefly_during_the_clean
           - {at: 23982ms, node: B, fault: freeze, for: 4s}
         until: 2min
     """)
-    assert failsim.run(found).resources["R"]["state"] == "Online"
+    assert run_once(found).resources["R"]["state"] == "Online"
 
 
 def test_only_a_majority_acts_with_sixteen_nodes() -> None:

@@ -18,6 +18,7 @@ from failsim.simulated.run import run
 from tests import sizes
 from tests.laws.membership import in_the_end, objections, timeline, two_views
 from tests.support.regressions import each_regression
+from tests.support.runs import run_once
 
 
 @pytest.mark.sampled(one_in=4)
@@ -114,7 +115,7 @@ until: 3min
 
 def history_of(steps: str, public: str = "mixed") -> tuple[events.AnyEvent, ...]:
     lines = "\n".join(f"  - {{{step}}}" for step in steps.strip().splitlines())
-    return failsim.run(failsim.loads(THREE.replace("STEPS", lines).replace("PUBLIC", public))).history
+    return run_once(failsim.loads(THREE.replace("STEPS", lines).replace("PUBLIC", public))).history
 
 
 def logged(history: tuple[events.AnyEvent, ...], number: int) -> list[tuple[float, str | None]]:

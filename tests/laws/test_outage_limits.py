@@ -14,6 +14,7 @@ from failsim.judge.failures.failure_wording import Wanted
 from tests import sizes
 from tests.support.builder import fault, nodes, wait
 from tests.support.patch_nights import CRASH, night, search
+from tests.support.runs import run_once
 
 SECOND = 1_000_000
 LOOSE = {"max_outage": 9_000 * SECOND, "max_outages": 99}
@@ -46,7 +47,7 @@ def test_a_run_and_a_check_agree(steps, limits, failure):
 
 def test_each_outage_must_meet_its_limit_with_slow_durations():
     def is_warned(scenario):
-        return "unmeasured-duration" in [warning.code for warning in failsim.run(scenario).all_warnings]
+        return "unmeasured-duration" in [warning.code for warning in run_once(scenario).all_warnings]
 
     scenario = ROLE.steps(*[MOVE, wait("1min")] * 3).load()
     assert is_warned(limit(scenario, max_outage=5 * SECOND))
@@ -72,7 +73,7 @@ def test_reductions_keep_the_longest_outage_and_the_count(seed):
     figures = search(limit(scenario, **LOOSE), plain).figures
     longest, count = figures[Wanted.OUTAGE, "Role"], figures[Wanted.OUTAGES, "Role"]
     for each in range(10):
-        role = failsim.run(scenario, seed=each).availability.roles["Role"]
+        role = run_once(scenario, seed=each).availability.roles["Role"]
         assert role.outage_count <= count
         assert role.longest_outage <= longest or not role.serves_clients
 

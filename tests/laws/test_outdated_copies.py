@@ -11,6 +11,7 @@ import pytest
 
 import failsim
 from tests import sizes
+from tests.support.runs import run_once
 
 KEY = r"SOFTWARE\Contoso\Orders"
 ROOT, POOL = rf"HKLM\{KEY}", rf"HKLM\{KEY}\Pool"
@@ -65,7 +66,7 @@ def assert_other_values_stay(script, cluster):
     for node in cluster["registry"]:
         move = f"if ((Get-ClusterGroup Orders).OwnerNode.Name -ne '{node}') {{ Move-ClusterGroup Orders -Node {node} }}"
         steps = [{"on": "N1", "script": script}, {"wait": "1min"}, {"script": move}]
-        end = failsim.run(cluster | {"steps": steps}).to_json()
+        end = run_once(cluster | {"steps": steps}).to_json()
         assert end["resources"]["App"] == {"state": "Online", "node": node}
         found = {key: values for key, values in end["registry"][node].items() if key.startswith(ROOT)}
         assert found == CURRENT | {ROOT: CURRENT[ROOT] | {"Port": 8443}}, f"on {node}, after:\n{script}"

@@ -25,6 +25,7 @@ from failsim.gate import starter_suite, suite_update
 from failsim.gate.shared_options import FLAGS, VALUES
 from failsim.report import page
 from tests.smoke.tables import call, collected, reg_file, write_files
+from tests.support.runs import run_once
 
 CLUSTER = r"""
 cluster:
@@ -94,8 +95,8 @@ LINES = {
     "sweep --page": "sweep loss.yaml --seeds 2 --jobs 1 --page out.html",
 }
 CALLS = {
-    "Run.save_figure": lambda: failsim.run("loss.yaml").save_figure("out.svg"),
-    "page.write": lambda: page.write(page.page(failsim.run("loss.yaml")), "out.html"),
+    "Run.save_figure": lambda: run_once("loss.yaml").save_figure("out.svg"),
+    "page.write": lambda: page.write(page.page(run_once("loss.yaml")), "out.html"),
     "sweep": lambda: failsim.sweep("loss.yaml", seeds=2, jobs=1, out="out"),
 }
 PYTEST = {"--failsim-update": "loss.yaml --failsim-update -p no:cacheprovider -p no:xdist -c /dev/null --rootdir ."}
@@ -169,7 +170,7 @@ def _in_a_project(tmp_path, monkeypatch):
 
 @cache
 def get_token():
-    return failsim.run("loss.yaml").replay
+    return run_once("loss.yaml").replay
 
 
 def perform(row):

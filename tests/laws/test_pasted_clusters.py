@@ -12,6 +12,7 @@ from tests import sizes
 from tests.laws.realistic.clusters import draw_layout
 from tests.laws.realistic.scenarios import build, draw_steps
 from tests.laws.realistic.steps import THEMES
+from tests.support.runs import run_once
 
 DESCRIPTIONS = ("*** keep ***", "@night", "& more", "- old", "{draft", "Owner: Sales", "2024", "")
 SWITCHES = ("AutoFailbackType", "ClusterEnforcedAntiAffinity")
@@ -111,7 +112,7 @@ def draw(seed):
 
 def observe(text):
     """The first event is left out, because it has descriptions. Equal warnings about one line are merged."""
-    run = failsim.run(failsim.loads(text))
+    run = run_once(failsim.loads(text))
     return run.history[1:], {(note.code, SAME_SETTING.get(note.key, note.key)) for note in run.all_warnings}
 
 

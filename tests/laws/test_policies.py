@@ -28,6 +28,7 @@ from tests.library import NAMES, scenario
 from tests.reference.timeline import generate, to_yaml
 from tests.registry.strategies import plain_trees
 from tests.support.regressions import regression
+from tests.support.runs import run_once
 
 BEYOND = (Policy.QUARANTINE, Policy.MERGE)
 SECOND = 1_000_000
@@ -219,15 +220,15 @@ def with_steps(plan: Scenario, verdict: Verdict, *lines: tuple[str, str]) -> Sce
 
 def undo_brings_back(plan: Scenario, policy: Policy, counts: Counter[str]) -> list[str]:
     """For the last undo file of each resource: import it while the resource is online, and see the edits stand."""
-    verdict = failsim.run(plan, policy=policy)
+    verdict = run_once(plan, policy=policy)
     assert not unreported(verdict), f"undone without a trace: {unreported(verdict)}"
     wrong = []
     last = {event.resource: event for event in quarantined(verdict)}
     for resource, event in last.items():
         host = str(verdict.reading.hosts[resource].last)
         lines = ((host, f"cluster resource {resource} /online"), (host, f"reg import {event.file}"))
-        before = failsim.run(with_steps(plan, verdict, lines[0]), policy=policy, until=verdict.ended_at + 240 * SECOND)
-        after = failsim.run(with_steps(plan, verdict, *lines), policy=policy)
+        before = run_once(with_steps(plan, verdict, lines[0]), policy=policy, until=verdict.ended_at + 240 * SECOND)
+        after = run_once(with_steps(plan, verdict, *lines), policy=policy)
         online = before.reading.states[resource].last == "Online" and before.reading.hosts[resource].last == host
         listed = any(
             span.resource == resource and span.last is None for span in before.reading.covering(physical(event.key))
@@ -260,7 +261,7 @@ def undo_brings_back(plan: Scenario, policy: Policy, counts: Counter[str]) -> li
 @pytest.mark.parametrize("policy", BEYOND)
 @pytest.mark.parametrize("name", NAMES)
 def test_library_scenarios_report_every_lost_write(name: str, policy: Policy) -> None:
-    verdict = failsim.run(scenario(name), policy=policy)
+    verdict = run_once(scenario(name), policy=policy)
     assert unreported(verdict) == []
 
 
@@ -272,12 +273,12 @@ def test_an_undo_file_brings_back_exactly_the_lost_edits(batch: int, policy: Pol
 
 
 def test_a_missing_key_is_no_local_change_before_the_first_restore() -> None:
-    verdict = failsim.run(**regression("a key is missing before the first restore"), policy=Policy.QUARANTINE)
+    verdict = run_once(**regression("a key is missing before the first restore"), policy=Policy.QUARANTINE)
     assert (quarantined(verdict), unreported(verdict)) == ([], [])
 
 
 def test_default_policy_matches_the_product() -> None:
-    verdict = failsim.run(scenario("offline-edit"))
+    verdict = run_once(scenario("offline-edit"))
     assert verdict.begin.policy == Policy.OVERWRITE
     assert quarantined(verdict) == []
 
@@ -298,7 +299,7 @@ def test_a_checkpoint_that_is_removed_during_its_restore_undoes_nothing(policy, 
         steps.append({"at": f"{10_001 + delay}ms", "do": f"cluster res R /addcheckpoints:{key}"})
     cluster = {"nodes": ["N1", "N2"], "groups": {"G": {"resources": {"R": {"checkpoints": [key]}}}}}
     registry = {"all": {rf"HKLM\{key}": {"Port": 1}}}
-    verdict = failsim.run({"cluster": cluster, "registry": registry, "steps": steps}, policy=policy)
+    verdict = run_once({"cluster": cluster, "registry": registry, "steps": steps}, policy=policy)
     assert [write.fate for write in verdict.writes["edit"]] == ["kept" if is_added_again else "unprotected"]
 
 
@@ -329,7 +330,7 @@ def test_a_merge_builds_on_the_image_that_was_read_even_if_that_is_damaged_since
     )
     late = at(second, two_nodes.DAMAGE), at(second, edit("B", 2, "Y"))
     timing = {"checkpoint_save": "4s", "checkpoint_restore": "1s"}
-    result = failsim.run(two_nodes.case(*steps, *late, policy="merge", release=release, timing=timing))
+    result = run_once(two_nodes.case(*steps, *late, policy="merge", release=release, timing=timing))
 
     replayed = Verdict(from_lines(to_lines(result.history)))
     assert two_nodes.describe_fates(replayed) == two_nodes.describe_fates(result)

@@ -14,6 +14,7 @@ from failsim.scenario.cases import list_possible_owners
 from failsim.scenario.loading.node_references import list_other_owners
 from failsim.scenario.suite.records import _name_limiting
 from tests.judge.two_nodes import KEY, SERVICES, at, case, crash, describe_fates, edit, procedure, run
+from tests.support.runs import run_once
 
 NODES = "ABC"
 SERVICE_KEY = rf"{SERVICES}\App"
@@ -67,7 +68,7 @@ def test_a_value_without_a_checkpoint_is_needed_on_exactly_the_possible_owners(l
 @WAYS
 def test_a_failover_and_its_explanation_use_the_possible_owners(limited, owners, way):
     steps, settings = limit(limited, owners, way)
-    result = failsim.run(case(*steps, at(60, crash("A")), **settings))
+    result = run_once(case(*steps, at(60, crash("A")), **settings))
     snapshot = ClusterSnapshot(result.history)
     assert [node for node in "BC" if not any(snapshot.find_obstacles("G", node))] == list(owners[1:])
     assert (result.outages["G"][-1].end is None) is (owners == "A")
@@ -78,7 +79,7 @@ def test_a_failover_and_its_explanation_use_the_possible_owners(limited, owners,
 @OWNERS
 def test_a_script_passes_if_it_changes_every_possible_owner(limited, owners):
     text = "\n".join(rf"reg add \\{node}\{SERVICE_KEY} /v Port /d 81 /f" for node in owners)
-    assert failsim.run(failsim.runbook("a.cmd", case(**limit(limited, owners)[1]), text=text)).passed is True
+    assert run_once(failsim.runbook("a.cmd", case(**limit(limited, owners)[1]), text=text)).passed is True
 
 
 @LIMITED
@@ -96,7 +97,7 @@ def test_an_old_copy_of_a_checkpoint_matters_only_on_the_possible_owners(limited
     for outdated, passed in ("B", False), ("C", True):
         registry = {outdated: {KEY: {"Port": 70}}}
         removal = r"cluster res App /removecheckpoints:SOFTWARE\App"
-        assert failsim.run(procedure(*steps, removal, registry=registry, **settings)).passed is passed
+        assert run_once(procedure(*steps, removal, registry=registry, **settings)).passed is passed
 
 
 def collect(folder, rows, differing):
@@ -174,7 +175,7 @@ def test_a_role_needs_only_one_of_two_addresses():
     ids=["an address of another subnet", "an alternative that needs another"],
 )
 def test_the_reason_for_an_outage_knows_every_limit(settings):
-    result = failsim.run(case(at(60, crash("B")), at(120, crash("A")), **TWO_ADDRESSES | settings))
+    result = run_once(case(at(60, crash("B")), at(120, crash("A")), **TWO_ADDRESSES | settings))
     limit = "outside the subnet of Near and is " if "sites" in settings else ""
     assert f"C is {limit}not a possible owner of" in result.outages["G"][-1].reason
 

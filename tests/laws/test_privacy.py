@@ -20,6 +20,7 @@ from failsim.scripts.report.formats import FORMATS
 from tests.laws import privacy
 from tests.laws.privacy import APP, CLUSTER, NODES, find_markers, make_registry, mark
 from tests.support.command_line import called
+from tests.support.runs import run_once
 
 pytestmark = pytest.mark.slow
 
@@ -174,7 +175,7 @@ def test_the_search_finds_a_marker_in_every_encoding(inputs):
     marker = mark("encoded")
     registry = {"all": {REG: {"Login": marker}}}
     scenario = {"scenario": "a", "cluster": CLUSTER, "registry": registry, "steps": [{"wait": "1s"}]}
-    token = failsim.run(failsim.loads(json.dumps(scenario))).replay
+    token = run_once(failsim.loads(json.dumps(scenario))).replay
     for data in (marker.encode(), marker.upper().encode("utf-16-le"), marker.encode("utf-16-be")):
         forms = data, data.hex().encode(), data.hex(",").encode(), base64.b64encode(b"x" + data + b"yz"), token.encode()
         assert [find_markers(b"= " + form) for form in forms] == [["encoded"]] * len(forms)
@@ -189,7 +190,7 @@ def test_no_output_has_a_marker(capsys, collection, inputs, command):
     tokens = {}
     if command == "replay":  # this token contains the script, its inputs and the cluster
         given = {"arguments": [mark("argument")], "env": {"TOKEN": mark("environment")}}
-        tokens["token"] = failsim.run(failsim.runbook("change.ps1", "in", **given)).replay
+        tokens["token"] = run_once(failsim.runbook("change.ps1", "in", **given)).replay
         tokens["file_token"] = failsim.check("edit.yaml").counterexample
         assert find_markers(str(tokens).encode()) == []
     for line in COMMANDS[command]:

@@ -8,10 +8,10 @@ from typing import Any
 
 import pytest
 
-import failsim
 from tests import sizes
 from tests.laws.recovery import check_seed, find_abandoned_roles, find_violations
 from tests.support.regressions import regression
+from tests.support.runs import run_once
 
 
 @pytest.mark.sampled(one_in=6)
@@ -72,7 +72,7 @@ def test_a_role_that_was_moved_to_an_asynchronous_copy_does_not_return_by_itself
     }
     steps = [{"at": "10s", "do": "Move-ClusterGroup A -Node N3"}, {"at": "5min", "do": "Stop-ClusterNode N3"}]
     scenario = {"cluster": cluster, "steps": steps, "until": "24h"}
-    assert not failsim.run(scenario).availability.roles["A"].online
+    assert not run_once(scenario).availability.roles["A"].online
     assert find_abandoned_roles(scenario) == []
 
 
@@ -97,7 +97,7 @@ def test_an_earlier_stop_does_not_undo_a_new_start(disks: list[str], release: st
     if moves:
         steps.append({"at": "15700ms", "do": "cluster group A /move"})
     for seed in range(12):
-        assert failsim.run(on_disks(release, disks, steps), seed=seed).availability.roles["A"].online
+        assert run_once(on_disks(release, disks, steps), seed=seed).availability.roles["A"].online
 
 
 def test_the_reason_names_the_resource_that_stays_failed_although_another_fails_later() -> None:
@@ -105,7 +105,7 @@ def test_the_reason_names_the_resource_that_stays_failed_although_another_fails_
         {"at": "10s", "fault": "unavailable", "resource": "Data", "for": "1min"},
         {"at": "5min", "fault": "fail", "resource": "Log"},
     ]
-    (outage,) = failsim.run(on_disks("2003", ["Data", "Log"], steps, nodes=1)).availability.roles["A"].outages
+    (outage,) = run_once(on_disks("2003", ["Data", "Log"], steps, nodes=1)).availability.roles["A"].outages
     assert "Data failed 4 times, restart limit reached" in outage.reason
     assert "RestartThreshold 3" in outage.reason
 

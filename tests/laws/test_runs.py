@@ -18,6 +18,7 @@ from failsim.scenario import loader
 from failsim.simulated.run import start_run
 from tests import sizes
 from tests.library import NAMES, ROOT, scenario
+from tests.support.runs import run_once
 
 TEN = NAMES[:: max(1, len(NAMES) // 10)][:10]
 
@@ -39,7 +40,7 @@ def test_copied_world_continues_like_the_original(name: str) -> None:
 
 
 def test_a_truncated_history_is_refused() -> None:
-    lines = to_lines(failsim.run(scenario("offline-edit")).history)
+    lines = to_lines(run_once(scenario("offline-edit")).history)
     each = lines.splitlines(keepends=True)
     for cut in range(len(each)):
         with pytest.raises(HistoryError):
@@ -52,7 +53,7 @@ def test_a_truncated_history_is_refused() -> None:
 
 
 def test_a_history_that_contradicts_itself_is_refused() -> None:
-    lines = to_lines(failsim.run(scenario("offline-edit")).history)
+    lines = to_lines(run_once(scenario("offline-edit")).history)
     assert b'"undone":[1]' in lines
     with pytest.raises(HistoryError):
         Verdict(from_lines(lines.replace(b'"undone":[1]', b'"undone":[]')))
@@ -102,14 +103,14 @@ steps:
 
 def test_seeds_affect_only_runs_with_choices() -> None:
     windows = failsim.loads(WINDOWS)
-    assert len({digest(failsim.run(windows, seed=seed).history[1:]) for seed in range(20)}) == 20
-    assert digest(failsim.run(windows, seed=3).history) == digest(failsim.run(windows, seed=3).history)
-    quiet = failsim.run(scenario("wrong-node")).history[1:]  # nothing in it comes due at one instant
-    assert all(failsim.run(scenario("wrong-node"), seed=seed).history[1:] == quiet for seed in range(5))
+    assert len({digest(run_once(windows, seed=seed).history[1:]) for seed in range(20)}) == 20
+    assert digest(run_once(windows, seed=3).history) == digest(run_once(windows, seed=3).history)
+    quiet = run_once(scenario("wrong-node")).history[1:]  # nothing in it comes due at one instant
+    assert all(run_once(scenario("wrong-node"), seed=seed).history[1:] == quiet for seed in range(5))
 
 
 def test_an_unseeded_run_takes_the_first_of_every_window() -> None:
-    saved = [event.at for event in failsim.run(failsim.loads(WINDOWS)).history if type(event).__name__ == "Saved"]
+    saved = [event.at for event in run_once(failsim.loads(WINDOWS)).history if type(event).__name__ == "Saved"]
     assert saved == [10_100_000]
 
 

@@ -12,6 +12,7 @@ from tests.differential.traces import cluster, save
 from tests.explore.attack import made
 from tests.laws.realistic.laws import draw_test
 from tests.library import NAMES, RUNBOOKS, build_scenario, variants
+from tests.support.runs import run_once
 from tests.support.saved_histories import assert_saved_verdict_is_equal
 
 
@@ -19,21 +20,21 @@ from tests.support.saved_histories import assert_saved_verdict_is_equal
 @pytest.mark.parametrize("name", NAMES)
 def test_bundled_scenario(name):
     for scenario in variants(name):
-        assert_saved_verdict_is_equal(failsim.run(scenario))
+        assert_saved_verdict_is_equal(run_once(scenario))
 
 
 @pytest.mark.parametrize("path", RUNBOOKS, ids=lambda path: path.name)
 def test_bundled_ticket(path):
-    assert_saved_verdict_is_equal(failsim.run(build_scenario(path)))
+    assert_saved_verdict_is_equal(run_once(build_scenario(path)))
 
 
 def check_seed(seed, tmp_path):
     kind = ("realistic", "optional faults", "script")[seed % 3]
     if kind == "script":
         pair = generate(seed, uniform=True)
-        run = failsim.run(failsim.runbook(save(pair.twin if seed % 2 else pair.losing, tmp_path), cluster()))
+        run = run_once(failsim.runbook(save(pair.twin if seed % 2 else pair.losing, tmp_path), cluster()))
     else:
-        run = failsim.run(draw_test(Random(seed)) if kind == "realistic" else made(seed), seed=seed)
+        run = run_once(draw_test(Random(seed)) if kind == "realistic" else made(seed), seed=seed)
     assert_saved_verdict_is_equal(run)
     return Counter([f"{kind}: passed is {run.passed}"])
 

@@ -21,6 +21,7 @@ from tests import sizes
 from tests.reference.timeline import generate, to_yaml
 from tests.registry.strategies import trees
 from tests.support.regressions import regression
+from tests.support.runs import run_once
 
 KEY = KeyPath.parse(r"SOFTWARE\X")
 
@@ -32,7 +33,7 @@ def stored(name: str) -> str:
 
 
 def run(text: str) -> failsim.Verdict:
-    return failsim.run(failsim.loads(text))
+    return run_once(failsim.loads(text))
 
 
 @given(scenarios)

@@ -23,6 +23,7 @@ from failsim.declarations.settings import (
 )
 from failsim.judge.outages.obstacles import ClusterSnapshot
 from failsim.scenario.loader import loads
+from tests.support.runs import run_once
 
 NAMES = [name for name in SETTINGS if name not in ONLY_IN_DEFAULTS]
 MACHINE = "Virtual Machine Guest"
@@ -69,7 +70,7 @@ def choose_value(name):
 
 def observe(cluster, steps=()):
     """Return the judge's settings at the end, the outages, and the names of the settings with a warning."""
-    run = failsim.run({"cluster": cluster, "steps": [*steps, {**DRAIN[0], "at": "1min"}], "until": "10min"})
+    run = run_once({"cluster": cluster, "steps": [*steps, {**DRAIN[0], "at": "1min"}], "until": "10min"})
     snapshot = ClusterSnapshot(run.history, defaults=run.monitor.run_setup.property_defaults or {})
     values = {name: effective_value(snapshot, name, HOLDERS[SETTINGS[name].holder]) for name in NAMES}
     warned = {name for name in NAMES for note in run.scenario_notes if note.is_warning and note.key.endswith(name)}
@@ -90,7 +91,7 @@ def test_a_command_and_any_spelling_act_like_the_file(name):
 @pytest.mark.parametrize("release", ["2003", *GENERATIONS[Profile.WSFC].releases])
 def test_the_judge_and_the_model_agree_on_defaults_that_are_stated_or_omitted(release):
     plain = load_plan(make_cluster(release))
-    run = failsim.run({"cluster": make_cluster(release), "steps": []})
+    run = run_once({"cluster": make_cluster(release), "steps": []})
     snapshot = ClusterSnapshot(run.history, defaults=run.monitor.run_setup.property_defaults or {})
     for name in NAMES:
         holder, default = HOLDERS[SETTINGS[name].holder], default_value(plain, name)
@@ -109,14 +110,14 @@ def test_a_setting_in_lower_case_survives_a_reload_of_the_database():
         {"at": "10min", "do": "Move-ClusterGroup Guest -Node N1"},
         {"at": "20min", **DRAIN[0]},
     ]
-    outages = failsim.run({"cluster": make_cluster(), "steps": steps}).availability.roles["Guest"].outages
+    outages = run_once({"cluster": make_cluster(), "steps": steps}).availability.roles["Guest"].outages
     assert outages[-1].start == 20 * 60_000_000  # a live migration would be no outage
 
 
 def test_a_private_property_with_a_common_name_has_no_effect():
     def count_failovers(*commands):
         steps = [*({"do": each} for each in commands), {"at": "1min", "fault": "fail", "resource": MACHINE}]
-        return failsim.run({"cluster": make_cluster(), "steps": steps}).availability.roles["Guest"].failovers
+        return run_once({"cluster": make_cluster(), "steps": steps}).availability.roles["Guest"].failovers
 
     assert count_failovers(f'cluster res "{MACHINE}" /prop RestartThreshold=0') == 1
     assert count_failovers(f'cluster res "{MACHINE}" /priv RestartThreshold=0') == 0
@@ -139,7 +140,7 @@ def test_a_command_gets_the_warning_about_an_ignored_heartbeat_setting(name, mor
 def test_a_setting_of_a_resource_type_is_inconclusive(key):
     step = {key: 'Get-ClusterResourceType "Virtual Machine" | Set-ClusterParameter MoveTypeThreshold 3001'}
     expect = {"roles": {"Guest": {"max_downtime": "0s"}}}
-    run = failsim.run({"cluster": make_cluster(), "steps": [step, *DRAIN], "expect": expect})
+    run = run_once({"cluster": make_cluster(), "steps": [step, *DRAIN], "expect": expect})
     assert run.passed is None
     assert "set MoveTypeThreshold under the cluster's 'defaults:'" in json.dumps(run.to_json())
 
@@ -168,7 +169,7 @@ def test_a_parameter_can_be_a_time(name, time, number):
 )
 def test_cluster_exe_sets_votes_as_powershell_does(command, setter, form):
     def read_writes(step):
-        run = failsim.run({"cluster": make_cluster("2012 R2"), "steps": [step]})
+        run = run_once({"cluster": make_cluster("2012 R2"), "steps": [step]})
         assert run.passed is True
         return [(each["fate"], each["why"]) for each in run.to_json()["writes"]]
 
@@ -181,13 +182,13 @@ def test_cluster_exe_sets_votes_as_powershell_does(command, setter, form):
 )
 def test_cluster_exe_refuses_other_changes_of_votes(arguments):
     with pytest.raises(failsim.ScenarioError):
-        failsim.run({"cluster": make_cluster(), "steps": [{"do": f"cluster {arguments}"}]})
+        run_once({"cluster": make_cluster(), "steps": [{"do": f"cluster {arguments}"}]})
 
 
 def test_a_misspelled_pause_setting_gets_a_warning():
     cluster = make_cluster()
     cluster["roles"]["Guest"]["resources"][MACHINE]["parameters"] = {"AutomaticCriticalErrorTimeout": 5}
-    [warning] = (note for note in failsim.run({"cluster": cluster, "steps": []}).scenario_notes if note.is_warning)
+    [warning] = (note for note in run_once({"cluster": cluster, "steps": []}).scenario_notes if note.is_warning)
     assert "AutomaticCriticalErrorTimeout is ignored" in warning.text
 
 
@@ -199,7 +200,7 @@ def test_commands_use_the_stated_node_ids(ids, lower):
     for value in filter(None, (ids.get(lower), f"(Get-ClusterNode {lower}).Id")):
         setter = {"script": f"(Get-Cluster).LowerQuorumPriorityNodeID = {value}", "shell": "powershell"}
         steps = [setter, {"at": "60s", "fault": "crash", "node": "A"}]
-        assert failsim.run({"cluster": cluster, "steps": steps, "expect": {"quorum": "kept"}}).passed is (lower == "A")
+        assert run_once({"cluster": cluster, "steps": steps, "expect": {"quorum": "kept"}}).passed is (lower == "A")
 
 
 def describe_with_ids(nodes, ids):

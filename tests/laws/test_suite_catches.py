@@ -22,6 +22,7 @@ from failsim.declarations.settings import (
     has_setting,
 )
 from tests.support.builder import nodes
+from tests.support.runs import run_once
 
 NETWORKS = {"LAN": {"role": "mixed"}, "Private": {"role": "internal"}}
 SITES = {"Left": ["A"], "Right": ["B"], "Far": ["witness"]}
@@ -93,7 +94,7 @@ def is_worse(old, new, plan):
 
 
 def passes(tests="*"):
-    return all(failsim.run(each, strict=True).passed for each in failsim.find_scenarios(f"scenarios/{tests}.yaml"))
+    return all(run_once(each, strict=True).passed for each in failsim.find_scenarios(f"scenarios/{tests}.yaml"))
 
 
 def save(cluster):

@@ -6,6 +6,7 @@ from random import Random
 import pytest
 
 import failsim
+from tests.support.runs import run_once
 
 NODES = ["A", "B", "C"]
 STEPS = [
@@ -43,7 +44,7 @@ def write_out(step, names, owners):
 
 
 def observe(scenario):
-    result = failsim.run(scenario)
+    result = run_once(scenario)
     return result.passed, result.failure_lines, result.availability.to_json(), len(scenario.steps)
 
 

@@ -12,11 +12,11 @@ import failsim
 from failsim.cli.init import init
 from failsim.explore.parts.own import project
 from failsim.gate import scenario_tests, suite_parts
-from failsim.gate.scenario_tests import RunSettings
 from failsim.gate.suite_parts import judge_test, share_parts
 from failsim.limits.time_limit import Limits
 from failsim.report.markdown import markdown
 from failsim.report.page import page
+from failsim.routes.tests import RunSettings
 
 MACHINES = ("VM1", "VM2", "VM3")
 STRICT, CHECK = RunSettings(strict=True), RunSettings(strict=True, check=True)

@@ -15,6 +15,7 @@ from failsim.history import events
 from tests import sizes
 from tests.explore.attack import CROWDED, budget
 from tests.laws import random_scenarios, recovery
+from tests.support.runs import run_once
 
 RELEASES = ("2008 R2", "2012 R2", "2016", "2022")
 MILLISECOND, MINUTE = 1_000, 60_000_000
@@ -75,7 +76,7 @@ def check_seed(seed):
     scenario = draw_scenario(seed, kinds=(*KINDS, stop_role)) | {"until": "6h"}
     for step in scenario["steps"][seed % 3 :: 3]:
         step.pop("for", None)
-    run = failsim.run(scenario, seed=seed if seed % 2 else None)
+    run = run_once(scenario, seed=seed if seed % 2 else None)
 
     roles, counts = run.availability.roles, Counter()
     for name, role in scenario["cluster"]["groups"].items():
@@ -95,7 +96,7 @@ def check_recovery(seed):
 def check_search(seed):
     """Assert that a complete `check` finds a run as bad as the worst seeded one."""
     scenario = draw_scenario(seed, 2) | {"until": "15min"}
-    worst = max(failsim.run(scenario, seed=each).availability.roles["Guest"].downtime for each in range(6))
+    worst = max(run_once(scenario, seed=each).availability.roles["Guest"].downtime for each in range(6))
     if worst < 2 * MILLISECOND:
         return Counter(skipped=1)
 

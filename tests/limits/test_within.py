@@ -17,6 +17,7 @@ from failsim.judge.findings import warnings
 from failsim.limits import memory_limit, time_limit
 from failsim.registry import typos
 from tests.support.clusters import ONE_ROLE
+from tests.support.runs import run_once
 
 STEP = r"""steps:
   - {at: {between: [10s, 40s]}, on: A, do: 'reg add HKLM\SOFTWARE\R /v Port /t REG_DWORD /d 81 /f', as: port}
@@ -147,7 +148,7 @@ def test_a_write_does_not_visit_the_other_values_of_its_key(monkeypatch: pytest.
     monkeypatch.setattr(typos, "_is_typo", lambda _, name: visited.append(name))
     names = [f"{letter * 4}Timeout" for letter in "abcdefghijklmnopqrst"]
     text = ", ".join(map(repr, names)) + " | % { Set-ItemProperty HKLM:\\SOFTWARE\\R $_ 1 }\n"
-    verdict = failsim.run(failsim.runbook("a.ps1", ONE_ROLE.load(), text=text))
+    verdict = run_once(failsim.runbook("a.ps1", ONE_ROLE.load(), text=text))
     assert len(verdict.writes) == len(names)
     assert warnings.find_write_warnings(verdict.history) == {}
     assert visited == []

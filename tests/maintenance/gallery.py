@@ -13,7 +13,6 @@ from pathlib import Path
 
 import msgspec
 
-import failsim
 from failsim.cli.examples import SECTIONS, find_section
 from failsim.judge.verdict import Verdict
 from failsim.report.availability.run import describe_totals
@@ -21,6 +20,7 @@ from failsim.report.failure_text import render_golden
 from failsim.report.markdown import escape_markdown
 from failsim.report.timeline import timeline
 from tests.library import NAMES, ROOT, RUNBOOKS, build_scenario, golden_name, scenario, variants
+from tests.support.runs import run_once
 
 VERDICTS = ROOT / "reports" / "verdicts" / "scenarios"
 RUNBOOK_VERDICTS = ROOT / "reports" / "verdicts" / "runbooks"
@@ -96,12 +96,12 @@ def _entry(name: str, verdict: Verdict) -> str:
 
 def run_all() -> dict[str, Verdict]:
     """The library, run."""
-    return {name: failsim.run(scenario(name)) for name in NAMES}
+    return {name: run_once(scenario(name)) for name in NAMES}
 
 
 def runbook_verdicts() -> dict[str, bytes]:
     """The golden verdicts of the library's runbooks, by their files' names."""
-    return {path.name: render_golden(failsim.run(build_scenario(path))).encode("utf-8") for path in RUNBOOKS}
+    return {path.name: render_golden(run_once(build_scenario(path))).encode("utf-8") for path in RUNBOOKS}
 
 
 def drawn_from(verdict: Verdict) -> str:
@@ -145,7 +145,7 @@ def _put(folder: Path, files: dict[str, bytes]) -> int:
 def main() -> int:
     """Rebuild both."""
     verdicts = run_all()
-    runs = {golden_name(name, each): failsim.run(each) for name in NAMES for each in variants(name)}
+    runs = {golden_name(name, each): run_once(each) for name in NAMES for each in variants(name)}
     texts = {file: render_golden(verdict).encode("utf-8") for file, verdict in runs.items()}
     pictures = {f"{name}.svg": thumbnail(verdict) for name, verdict in verdicts.items()}
     print(f"{_put(VERDICTS, texts) + _put(RUNBOOK_VERDICTS, runbook_verdicts())} golden verdicts changed")

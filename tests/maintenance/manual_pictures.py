@@ -23,6 +23,7 @@ from failsim.scenario.loader import loads
 from tests.library import ROOT
 from tests.maintenance.gallery import drawn_from
 from tests.quality.source_size import SOURCE, read_subsystems
+from tests.support.runs import run_once
 
 DOCS = ROOT / "sim" / "docs"
 PICTURES = DOCS / "pictures"
@@ -104,8 +105,8 @@ def read_example(page: str, name: str) -> str:
 def run_scenarios() -> dict[str, Verdict]:
     """Return the run of each timeline, by file name."""
     return {
-        "save-and-restore.svg": failsim.run(loads(SAVE_AND_RESTORE)),
-        "first-scenario.svg": failsim.run(loads(read_example("tutorial/first-scenario.md", "edit.yaml"))),
+        "save-and-restore.svg": run_once(loads(SAVE_AND_RESTORE)),
+        "first-scenario.svg": run_once(loads(read_example("tutorial/first-scenario.md", "edit.yaml"))),
     }
 
 
@@ -239,7 +240,7 @@ def draw_loss(picture: LossPicture) -> bytes:
 def draw_animation() -> bytes:
     from failsim.report.figures import render_story
 
-    return render_story(failsim.run(loads(KB_CASE)), "lost-edit.gif")
+    return render_story(run_once(loads(KB_CASE)), "lost-edit.gif")
 
 
 def capture_review() -> bytes:

@@ -12,6 +12,7 @@ import failsim
 from failsim.playground.own_game import OwnGame
 from failsim.playground.protocol import answer
 from tests.library import ROOT
+from tests.support.runs import run_once
 
 EXAMPLES = Path(__file__).with_name("clusters")
 TWO_SITES, SQL_INSTANCE = EXAMPLES / "two-sites.yaml", EXAMPLES / "sql-instance.yaml"
@@ -30,7 +31,7 @@ def copy_cluster(path, folder):
 
 def run_as_played(path):
     """Run a download with the shortest times, as the game does."""
-    return failsim.run(msgspec.structs.replace(failsim.load(path), has_longest_times=False))
+    return run_once(msgspec.structs.replace(failsim.load(path), has_longest_times=False))
 
 
 class Player:

@@ -2,9 +2,9 @@
 
 import pytest
 
-import failsim
 from tests.playground.own_player import COLLECTED, SQL_INSTANCE, TWO_SITES, Player, copy_cluster
 from tests.support.click_runner import call
+from tests.support.runs import run_once
 
 LYON1, LYON2, LILLE1, LILLE2 = "FAB-LYO-APPSRV1", "FAB-LYO-APPSRV2", "FAB-LIL-APPSRV1", "FAB-LIL-APPSRV2"
 DISPATCH, LABELS = "Dispatch (Production)", "Driver's Labels"
@@ -37,7 +37,7 @@ def test_the_values_of_checkpointed_keys_are_offered(player):
 @pytest.mark.parametrize("data", ["", "007", 'it\'s $(Get-Date); "x"', "-Force", "Financi\u00ebn"])
 def test_a_string_is_written_as_typed(player, data):
     player.do("set", node=LYON1, setting=PORT | {"name": "Database", "type": "String", "data": data})
-    assert failsim.run(player.download()).to_json()["registry"][LYON1][rf"HKLM\{PORT['key']}"]["Database"] == data
+    assert run_once(player.download()).to_json()["registry"][LYON1][rf"HKLM\{PORT['key']}"]["Database"] == data
 
 
 def test_a_pulled_cable_unplugs_only_that_node(player):
@@ -59,7 +59,7 @@ def test_cables_are_reconnected_one_at_a_time(player):
     player.do("reconnect", node=LILLE2)
     player.do("start", role=DISPATCH)
     assert (list_cut_off(player), list_roles(player)[0][1]) == ([], "online")
-    assert failsim.run(player.download(), strict=True).passed
+    assert run_once(player.download(), strict=True).passed
 
 
 def test_a_site_fails_and_returns(player):
@@ -95,10 +95,10 @@ def test_the_download_fails_after_a_harmful_change(player, old, new, failure):
     player.do("set", node=LYON1, setting=PORT)
     player.do("crash", node=LYON1)
     path = player.download()
-    assert failsim.run(path, strict=True).passed
+    assert run_once(path, strict=True).passed
 
     player.game.path.write_text(TWO_SITES.read_text("utf-8").replace(old, new), "utf-8")
-    assert failure in "\n".join(failsim.run(path, strict=True).failures)
+    assert failure in "\n".join(run_once(path, strict=True).failures)
 
 
 def test_a_warning_is_shown_once_and_accepted_unless_it_is_undone(player):
@@ -119,7 +119,7 @@ def test_a_command_can_last_longer_than_its_action(player):
     assert "is still running" in player.list_shown("output")[-1]
     assert "Start-Sleep" in player.ask("download", player.actions)["problem"]
     player.do("witness-offline")
-    assert failsim.run(player.download(), strict=True).passed
+    assert run_once(player.download(), strict=True).passed
 
 
 def test_a_collected_cluster_can_be_named_by_its_json_file(tmp_path):

@@ -15,6 +15,7 @@ from failsim.report.picture import tell
 from tests import sizes
 from tests.playground.own_player import COLLECTED, Player, copy_cluster, list_clusters, run_as_played
 from tests.support.click_runner import call
+from tests.support.runs import run_once
 
 
 @pytest.mark.sampled(one_in=6)
@@ -52,8 +53,6 @@ def test_the_download_passes_with_the_outcome_that_was_shown(cluster, seed, tmp_
     # Exactly the warnings of the run are accepted, and each of them was in the log.
     text = path.read_text(encoding="utf-8")
     accepted = re.search(r"(?m)^accept_warnings: \[(.*)\]\n", text)
-    warnings = (
-        failsim.run(failsim.loads(text.replace(accepted[0], ""), folder=tmp_path)).all_warnings if accepted else ()
-    )
+    warnings = run_once(failsim.loads(text.replace(accepted[0], ""), folder=tmp_path)).all_warnings if accepted else ()
     assert ", ".join(sorted({note.code for note in warnings})) == (accepted[1] if accepted else "")
     assert set(map(word_warning, warnings)) <= set(player.list_shown("sentence", "warning"))

@@ -6,6 +6,7 @@ import failsim
 from failsim.history.events import Checked
 from tests.playground.own_player import Player
 from tests.support.click_runner import call
+from tests.support.runs import run_once
 
 ROLE = "    NAME: {owner: A, resources: {NAME Service: {timing: {resource_online: {between: [5s, 150s]}}}}}\n"
 CRASH, BOOT = {"do": "crash", "node": "A"}, {"do": "boot", "node": "A"}
@@ -39,7 +40,7 @@ def test_a_download_passes_in_ci_and_notices_a_slower_start(tmp_path, actions, r
     cluster = tmp_path / "shop.yaml"
     slower = "[65s, 210s]}}, properties: {PendingTimeout: 600000}"
     cluster.write_text(cluster.read_text("utf-8").replace("[5s, 150s]}}", slower, 1), "utf-8")
-    result = failsim.run(path)
+    result = run_once(path)
     assert result.passed is False
     assert all("Shop" in line for line in result.failures)
     assert sum(isinstance(each, Checked) and bool(each.unmet) for each in result.history) == late_steps

@@ -7,6 +7,7 @@ import failsim
 from failsim.playground.game import play
 from failsim.playground.level import load_levels
 from failsim.playground.messages import Action
+from tests.support.runs import run_once
 
 LEVELS = load_levels()
 ON_QUORUM = ["coin-toss", "silent-witness", "by-force", "split-brain", "quorum-free-play"]
@@ -103,7 +104,7 @@ def test_each_side_of_a_split_brain_has_its_own_service_and_checkpoint():
     ("name", "cause"), [("split-brain", "forced-quorum"), ("outdated-copy", "checkpoint-rolled-back")]
 )
 def test_the_downloaded_scenario_loses_the_saved_edit_too(name, cause):
-    verdict = failsim.run(failsim.loads(respond(name, *LEVELS[name].solution).scenario))
+    verdict = run_once(failsim.loads(respond(name, *LEVELS[name].solution).scenario))
     (write,) = (write for write in verdict.writes if write.label == "edit-1")
     assert (write.survives, write.cause) == (False, cause)
 
@@ -111,5 +112,5 @@ def test_the_downloaded_scenario_loses_the_saved_edit_too(name, cause):
 @pytest.mark.parametrize("name", ["silent-witness", "by-force"])
 def test_the_clock_shows_the_downtime_of_the_downloaded_scenario(name):
     response = respond(name, *LEVELS[name].solution)
-    downtime = failsim.run(failsim.loads(response.scenario)).availability.roles["WebRole"].downtime
+    downtime = run_once(failsim.loads(response.scenario)).availability.roles["WebRole"].downtime
     assert response.frames[-1].quorum.downtime == downtime / 1e6 > 120

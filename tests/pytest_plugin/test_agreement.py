@@ -15,6 +15,7 @@ from failsim.syntax.note_wording import read_stored_note
 from tests import sizes
 from tests.pytest_plugin.conftest import QUIET
 from tests.support.command_line import called
+from tests.support.runs import run_once
 
 CLUSTER = {"release": 2022, "nodes": ["N1", "N2"], "groups": {"Shop": {"resources": {"Till": {}}}}}
 STEPS = [
@@ -78,7 +79,7 @@ def test_every_interface_gives_the_same_results(project, capsys, monkeypatch, se
     names = write_suite(project, random)
     strict, check = ["--strict"] * is_strict, ["--check"] * is_checked
 
-    judge = failsim.check if is_checked else failsim.run
+    judge = failsim.check if is_checked else run_once
     results = {Path(each.file): judge(each, strict=is_strict) for each in failsim.find_scenarios("suite")}
     expected = {file: (each.passed, sorted(note.text for note in each.all_warnings)) for file, each in results.items()}
     assert {Path(str(file).partition("::")[0]) for file in results} == names

@@ -28,6 +28,7 @@ from tests import sizes
 from tests.library import NAMES, scenario, verdict_of
 from tests.reference.timeline import generate, to_yaml
 from tests.support.regressions import regression
+from tests.support.runs import run_once
 
 GOOD = (Fate.KEPT, Fate.SUPERSEDED)
 
@@ -76,7 +77,7 @@ def followed(plan: Scenario, loss: Loss, lines: Sequence[str]) -> Verdict:
         )
         for number, line in enumerate(lines)
     ]
-    return failsim.run(
+    return run_once(
         msgspec.structs.replace(plan, steps=(*plan.steps[: loss.step], *cure, *plan.steps[loss.step + 1 :]))
     )
 
@@ -195,7 +196,7 @@ def check_seed(seed: int) -> Counter[str]:
 
 def check_advice(plan: Scenario) -> Counter[str]:
     """Assert that the advice for a timeline works, and count the losing steps by what keeps their writes."""
-    verdict = failsim.run(plan)
+    verdict = run_once(plan)
     failures = tried(plan, verdict, Counter())
     assert not failures, "\n".join(failures)
     counts: Counter[str] = Counter()
@@ -223,7 +224,7 @@ def test_advice_under_wsfc_keeps_the_syntax_of_the_steps() -> None:
     cluster_commands = 0
     for seed in range(sizes.sized(3, 400)):
         plan = random_plan(seed).under(Profile.WSFC)
-        verdict = failsim.run(plan)
+        verdict = run_once(plan)
         lines = [line for write in verdict.writes for line in write.advice]
         uses_cluster_exe = any(each.text.startswith("cluster ") for each in verdict.reading.commands.values())
         own, other = ("cluster ", "-Cluster") if uses_cluster_exe else ("-Cluster", "cluster ")
@@ -239,7 +240,7 @@ def test_advice_under_wsfc_keeps_the_syntax_of_the_steps() -> None:
 def test_advice_fixes_random_timelines(batch: int) -> None:
     for seed in range(batch, sizes.ADVICE, 4):
         plan = random_plan(seed)
-        assert not tried(plan, failsim.run(plan), Counter()), f"seed {seed}"
+        assert not tried(plan, run_once(plan), Counter()), f"seed {seed}"
 
 
 @pytest.mark.long
@@ -247,7 +248,7 @@ def test_standard_fixes_rarely_help_when_there_is_no_advice() -> None:
     counts: Counter[str] = Counter()
     for seed in range(sizes.ADVICE):
         plan = random_plan(seed)
-        doubted(plan, failsim.run(plan), counts)
+        doubted(plan, run_once(plan), counts)
     said = counts.pop("beyond help, it was said")
     assert said >= sizes.ADVICE // 50, f"only {said} losses in {sizes.ADVICE} timelines are said to be beyond help"
     assert counts.total() <= CURABLE_AT_MOST * said, f"of {said} losses said to be beyond help: {dict(counts)}"
@@ -269,7 +270,7 @@ def test_advice_rules_that_ignore_later_events_are_detected(monkeypatch: pytest.
     wrong = 0
     for seed in range(100):
         plan = random_plan(seed)
-        verdict = failsim.run(plan)
+        verdict = run_once(plan)
         assert not tried(plan, verdict, Counter()), f"seed {seed}"
         wrong += len(tried(plan, Verdict(verdict.history), Counter()))
         if wrong and not sizes.IS_LONG:
@@ -279,9 +280,9 @@ def test_advice_rules_that_ignore_later_events_are_detected(monkeypatch: pytest.
 
 def test_untested_advice_is_marked_as_untested() -> None:
     """A history from elsewhere cannot be run again."""
-    edit = Verdict(failsim.run(scenario("offline-edit")).history).writes["edit"]
-    lease = Verdict(failsim.run(scenario("full-quorum-disk")).history).writes["lease"]
-    assert edit.advice == failsim.run(scenario("offline-edit")).writes["edit"].advice
+    edit = Verdict(run_once(scenario("offline-edit")).history).writes["edit"]
+    lease = Verdict(run_once(scenario("full-quorum-disk")).history).writes["lease"]
+    assert edit.advice == run_once(scenario("offline-edit")).writes["edit"].advice
     assert edit.advised.heading(edit.fate).startswith("Fix: run this instead in cmd.exe (not tested; ")
     assert lease.why[-1] == "No known fix applies to this change; no alternatives were tested."
 
@@ -301,7 +302,7 @@ def test_advice_uses_the_syntax_of_the_scripts_shell(file: str, stop: str, start
     """They have been tried in place of the line."""
     edit = r"reg add HKLM\SOFTWARE\Contoso\Spooler /v Port /t REG_DWORD /d 8080 /f"
     cluster = scenario("offline-edit").under(Profile.WSFC)
-    lost = failsim.run(failsim.runbook(file, cluster, text=f"{stop}\n{edit}\n{start}\n")).writes["line 2"]
+    lost = run_once(failsim.runbook(file, cluster, text=f"{stop}\n{edit}\n{start}\n")).writes["line 2"]
     assert lost.advice[0].startswith(shown)
     assert (lost.advised.tried, lost.advised.fate) == (True, Fate.KEPT)
 
@@ -318,7 +319,7 @@ def test_advice_that_leaves_a_service_offline_says_how_to_restart_it(after: str,
     edit = r"Set-ItemProperty HKLM:\SOFTWARE\Contoso\Spooler Port 8080"
     text = f"Stop-ClusterResource Spooler\n{edit}\n{after}"
     cluster = scenario("offline-edit")
-    lost = failsim.run(failsim.runbook("a.ps1", cluster, text=text)).writes["line 2"]
+    lost = run_once(failsim.runbook("a.ps1", cluster, text=text)).writes["line 2"]
     assert lost.advised.heading(lost.fate) == f"Fix: run this instead in PowerShell ({then}):"
 
 
@@ -327,6 +328,6 @@ def test_advice_that_would_split_a_statement_is_not_tried(text: str) -> None:
     """What protects an edit belongs below its line, where `catch` and `until` stand."""
     edit = r"New-Item -Force HKLM:\SOFTWARE\Contoso\Reports"
     cluster = scenario("offline-edit").under(Profile.WSFC)
-    uncovered = failsim.run(failsim.runbook("a.ps1", cluster, text=text.format(edit))).writes["line 1"]
+    uncovered = run_once(failsim.runbook("a.ps1", cluster, text=text.format(edit))).writes["line 1"]
     assert uncovered.advice[0].startswith("Add-ClusterCheckpoint")
     assert not uncovered.advised.tried

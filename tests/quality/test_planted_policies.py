@@ -8,7 +8,6 @@ from typing import Any
 
 import pytest
 
-import failsim
 from failsim.checkpoint.effects import Op
 from failsim.cluster import effects, group, resource
 from failsim.cluster.application import Reads
@@ -22,6 +21,7 @@ from failsim.simulated.run import run
 from tests.cluster.policies import STORIES, describe_history
 from tests.library import scenario
 from tests.support.planted_bugs import scenario_fails
+from tests.support.runs import run_once
 
 Break = Callable[[pytest.MonkeyPatch], None]
 
@@ -118,7 +118,7 @@ MISTAKES: dict[str, tuple[Break, set[str]]] = {
 def caught(name: str) -> bool:
     """Whether the story or scenario turns red."""
     if name == "ping-pong":  # without an end, a mistake can make it restart the resource thousands of times
-        return not failsim.run(scenario(name), until="10min").passed
+        return not run_once(scenario(name), until="10min").passed
     if name not in STORIES:
         return scenario_fails(name)
     try:

@@ -21,6 +21,7 @@ from tests.reference.timeline import (
 )
 from tests.support.reference import differences, simulated
 from tests.support.regressions import each_regression, read_regressions
+from tests.support.runs import run_once
 
 BATCHES = 8
 
@@ -74,7 +75,7 @@ def test_reference_agrees_on_rare_timelines(stored) -> None:
 
 @pytest.mark.parametrize("name", ["a dependent fails while it stops", "a starting dependent restarts its dependency"])
 def test_a_dependent_that_was_stopped_for_a_failure_starts_again(name: str) -> None:
-    assert failsim.run(failsim.loads(to_yaml(read_regressions("fates")[name]))).availability.roles["G"].online
+    assert run_once(failsim.loads(to_yaml(read_regressions("fates")[name]))).availability.roles["G"].online
 
 
 def reached(count: int) -> Counter[str]:

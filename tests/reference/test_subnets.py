@@ -8,12 +8,12 @@ from collections.abc import Iterator
 
 import pytest
 
-import failsim
 from failsim.history import events
 from tests import sizes
 from tests.laws.realistic.observer import replay
 from tests.reference.subnets import SubnetModel
 from tests.reference.zones import FAULT_MS, FAULTS, REPAIR_MS, generate
+from tests.support.runs import run_once
 
 
 def compare_state(model: SubnetModel, history, *, may_have_moved: bool = False) -> Iterator[str]:
@@ -36,7 +36,7 @@ def compare_state(model: SubnetModel, history, *, may_have_moved: bool = False) 
 
 
 def differences(scenario, model_type: type[SubnetModel] = SubnetModel) -> list[str]:
-    history = failsim.run(scenario).history
+    history = run_once(scenario).history
     healthy, faulty = (model_type(scenario["cluster"], fault) for fault in ({}, *scenario["steps"]))
     before, during = ([each for each in history if each.at < end * 1_000] for end in (FAULT_MS, REPAIR_MS))
     found = [f"before the fault, {each}" for each in compare_state(healthy, before)]
@@ -78,7 +78,7 @@ def test_private_networks_that_are_not_stretched_keep_the_role_online() -> None:
         "groups": {"G": {"owner": "A", "service": "App", "address": ["10.0.0.9", "10.0.1.9"]}},
     }
     fault = {"at": "60s", "fault": "unavailable", "network": "PublicB", "node": "B"}
-    assert failsim.run({"cluster": cluster, "steps": [fault], "until": "10min"}).availability.roles["G"].online
+    assert run_once({"cluster": cluster, "steps": [fault], "until": "10min"}).availability.roles["G"].online
 
 
 MISTAKES = {

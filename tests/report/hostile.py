@@ -4,6 +4,7 @@ from __future__ import annotations
 
 import failsim
 from failsim.judge.verdict import Verdict
+from tests.support.runs import run_once
 
 TEXT = r"""
 scenario: "# <script>alert(1)</script> *a* `b` | c\x07 $x^2$ \u202e [d](e) & ]]>"
@@ -32,4 +33,4 @@ expect:
 
 
 def run() -> Verdict:
-    return failsim.run(failsim.loads(TEXT))
+    return run_once(failsim.loads(TEXT))

@@ -8,6 +8,7 @@ import failsim
 from failsim.report.result_summary import summarize_run
 from tests.support.failing_runs import APP, CRASH, FAIL, ONLINE, PLAIN, QUICK, scenario, summarize
 from tests.support.junit_text import junit
+from tests.support.runs import run_once
 
 REJECTED = "{do: Resume-ClusterNode A}"
 RETURNS = "{fault: crash, node: A, for: 2min}"
@@ -60,7 +61,7 @@ def test_placement_is_named_only_if_it_decided(steps, expect, is_named):
 
 def test_a_role_that_returns_to_its_node_has_not_failed_over_to_it():
     cluster = "nodes: [A, B], groups: {App: {resources: {Web: {possible_owners: [A]}}}}"
-    (outage,) = failsim.run(scenario(cluster, RETURNS, "")).outages["App"]
+    (outage,) = run_once(scenario(cluster, RETURNS, "")).outages["App"]
     assert outage.reason.endswith("then the role came back on A")
 
 
@@ -68,7 +69,7 @@ def test_a_role_that_returns_to_its_node_has_not_failed_over_to_it():
 @pytest.mark.parametrize(("node", "is_advised"), [("A", True), ("B", False)])
 def test_a_warning_has_advice_only_if_nothing_else_fails(node, is_advised, is_strict):
     steps = f"{REJECTED}, {{fault: boot, node: B}}"
-    run = failsim.run(scenario(PLAIN, steps, f"roles: {{App: {{node: {node}}}}}"))
+    run = run_once(scenario(PLAIN, steps, f"roles: {{App: {{node: {node}}}}}"))
     run = run.as_strict() if is_strict else run
     summary = summarize_run(run)
     text = " ".join((*summary.failures, *summary.list_notes(), summary.next_step, junit([run]).decode()))
@@ -120,7 +121,7 @@ steps:
   - expect: {roles: {Shop: {online: true, node: N2}}}
     within: 30min
 """
-    first, second = failsim.run(failsim.loads(text)).diagnosis.causes
+    first, second = run_once(failsim.loads(text)).diagnosis.causes
     assert first == "Shop cannot fail over as expected: N2 is not a possible owner of Log"
     assert second == "Shop stayed down after storage Data was unavailable on N1"
 
@@ -134,7 +135,7 @@ def test_a_missing_owner_comes_before_the_heartbeat_settings():
 steps: [{fault: partition, node: N1}]
 expect: {roles: {Shop: {online: true}}}
 """
-    first, second = failsim.run(failsim.loads(text)).diagnosis.causes
+    first, second = run_once(failsim.loads(text)).diagnosis.causes
     assert first.startswith("Shop cannot fail over as expected: N2")
     assert second.startswith("a node missed too many heartbeats")
 
@@ -145,10 +146,10 @@ expect: {roles: {Shop: {online: true}}}
         (stopped, "Shop was taken offline by step 4"),
         (moved.replace("online: true", "max_failovers: 0"), second),
     ):
-        assert failsim.run(failsim.loads(other)).diagnosis.causes == (cause,)
+        assert run_once(failsim.loads(other)).diagnosis.causes == (cause,)
 
     # Either step is enough.
-    assert failsim.run(failsim.loads(stopped_first)).diagnosis.causes == (
+    assert run_once(failsim.loads(stopped_first)).diagnosis.causes == (
         "Shop was taken offline by step 1",
         f"even without step 1, {first}",
     )
@@ -163,7 +164,7 @@ def test_a_loss_of_quorum_names_the_site_of_the_witness():
 steps: [{fault: crash, site: East}]
 expect: {quorum: kept}
 """
-    (cause,) = failsim.run(failsim.loads(text)).diagnosis.causes
+    (cause,) = run_once(failsim.loads(text)).diagnosis.causes
     assert cause == (
         "quorum was lost after site East crashed, the witness went offline: the witness shares the site East with N1"
     )
@@ -246,7 +247,7 @@ def test_only_the_setting_that_changes_the_result_is_named():
 def test_a_loss_of_quorum_names_the_weakness(east, quorum, reason):
     cluster = f"release: 2019, sites: {{West: [C, D], East: [{east}]}}, quorum: {quorum}"
     text = f"cluster: {{{cluster}}}\nsteps: [{{fault: crash, site: East}}]\nexpect: {{quorum: kept}}"
-    (cause,) = failsim.run(failsim.loads(text)).diagnosis.causes
+    (cause,) = run_once(failsim.loads(text)).diagnosis.causes
     assert cause.startswith(f"quorum was lost after site East crashed: {reason}")
 
 
@@ -259,7 +260,7 @@ def test_an_outage_names_the_cut_that_took_its_storage_away():
   roles: {Data: {type: Cluster Shared Volume, owner: C, storage: Pool}}
 steps: [{at: 1min, fault: partition, between: [East, West]}]
 """
-    (outage,) = failsim.run(failsim.loads(text)).outages["Data"]
+    (outage,) = run_once(failsim.loads(text)).outages["Data"]
     assert outage.reason.startswith("the network split at 60 s, then storage Pool was offline")
 
 
@@ -326,7 +327,7 @@ steps: [{at: 10min, do: Suspend-ClusterNode B}]
 may: [{fault: freeze, node: C, for: 1min}]
 expect: {nodes: {B: Up}}
 """
-    runs = (failsim.run(failsim.loads(text), seed=seed) for seed in range(12))
+    runs = (run_once(failsim.loads(text), seed=seed) for seed in range(12))
     removed = [run for run in runs if any(getattr(event, "event_id", 0) == 1135 for event in run.history)]
     assert removed
     assert not [cause for run in removed for cause in run.diagnosis.causes]
@@ -340,7 +341,7 @@ def test_a_failed_address_names_its_network():
 def test_a_disk_only_quorum_is_named_if_the_disk_is_lost():
     text = "cluster: {release: 2019, nodes: [A, B], quorum: DiskOnly}\nsteps: [%s]\nexpect: {quorum: kept}"
     for steps, is_named in (("{fault: quorum-offline}", True), (f"{CRASH}, {{fault: crash, node: B}}", False)):
-        (cause,) = failsim.run(failsim.loads(text % steps)).diagnosis.causes
+        (cause,) = run_once(failsim.loads(text % steps)).diagnosis.causes
         assert ("the quorum model is DiskOnly" in cause) == is_named
 
 
@@ -400,7 +401,7 @@ steps: [{fault: crash, node: A}]
 expect: {roles: {App: {online: true}}}
 """
     for owners, is_named in (("[A]", True), ("[A, B]", False)):
-        (cause,) = failsim.run(failsim.loads(text.replace("[A]", owners))).diagnosis.causes
+        (cause,) = run_once(failsim.loads(text.replace("[A]", owners))).diagnosis.causes
         assert cause.endswith("but the failure remains if quorum is kept") is is_named
 
 
@@ -417,6 +418,6 @@ def test_a_second_loss_of_quorum_is_not_said_to_keep_it():
 steps: [{fault: crash, node: A, for: 2min}, {at: 10min, fault: crash, node: [A, B]}]
 expect: {quorum: kept}
 """
-    first, *_ = failsim.run(failsim.loads(text)).diagnosis.causes
+    first, *_ = run_once(failsim.loads(text)).diagnosis.causes
     assert "the cluster has no witness" in first
     assert "remains" not in first

@@ -14,6 +14,7 @@ from rich.console import Console
 import failsim
 from failsim.report.console.demo import run_demo
 from tests.library import ROOT
+from tests.support.runs import run_once
 
 CALL = [sys.executable, "-m", "failsim", "demo", "--pause", "--page", os.devnull]
 PROMPT = b"Press any key to see the fix..."
@@ -24,7 +25,7 @@ def test_the_loss_fits_one_screen_and_the_fix_follows_the_pause() -> None:
     assert run_demo(
         Console(file=out, width=80),
         lambda: (ROOT / "scenarios" / "01-edit-while-offline.yaml").read_text(encoding="utf-8"),
-        lambda text: failsim.run(failsim.loads(text)),
+        lambda text: run_once(failsim.loads(text)),
         pause=lambda: screens.append(out.getvalue()),
     )
     (loss,) = screens

@@ -13,6 +13,7 @@ from failsim.report.moment import ABSENT
 from tests.library import NAMES, ROOT, scenario, verdict_of
 from tests.report import hostile
 from tests.support.clusters import ORDERS
+from tests.support.runs import run_once
 
 RACE = scenario("race-with-failover")
 
@@ -27,12 +28,12 @@ def rows(result: object) -> list[list[str]]:
 
 def results(found: failsim.Scenario) -> list[object]:
     """One of each kind."""
-    run = failsim.run(found)
+    run = run_once(found)
     return [run, run.at("17s"), failsim.check(found), failsim.sweep(found, seeds=2)]
 
 
 def test_run_shows_fates_reasons_and_advice() -> None:
-    run = failsim.run(scenario("offline-edit"))
+    run = run_once(scenario("offline-edit"))
     shown = parsed(run)
     (edit,) = run.writes["edit"]
     assert "edit: Port = 8080 is LOST (offline-edit)" in shown.text_content()
@@ -49,7 +50,7 @@ def test_run_shows_commands_if_the_fix_needs_them() -> None:
 
 
 def test_moment_shows_each_value_its_location_and_its_origin() -> None:
-    run = failsim.run(scenario("offline-edit"))
+    run = run_once(scenario("offline-edit"))
     assert rows(run.at("17s")) == [
         ["", "NODE1: Spooler Offline", "NODE2", "checkpoint of Spooler: version 2"],
         ["Port", "8080 (edit) ≠ checkpoint", "80", "80"],
@@ -90,7 +91,7 @@ def test_the_last_moment_is_the_end_of_the_run(name: str) -> None:
 
 def test_missing_value_is_shown_as_absent() -> None:
     """A value that was deleted where nobody watched is still in the checkpoint."""
-    run = failsim.run(scenario("resurrected-value"))
+    run = run_once(scenario("resurrected-value"))
     assert rows(run.at("25s"))[1] == ["Debug", f"{ABSENT} (cleanup) ≠ checkpoint", "1", "1"]
 
 
@@ -102,7 +103,7 @@ def test_value_outside_a_checkpoint_has_an_empty_cell() -> None:
     more = below.replace(
         "      Port: 80\n", "      Port: 80\n    HKLM\\SOFTWARE\\Contoso\\Spooler\\Queues: {Size: 5}\n"
     )
-    assert rows(failsim.run(failsim.loads(more)).at("17s"))[1:] == [
+    assert rows(run_once(failsim.loads(more)).at("17s"))[1:] == [
         ["Port", "8080 (edit)", "80", ""],
         ["Queues\\Size", "5", "5", "5"],
     ]
@@ -110,7 +111,7 @@ def test_value_outside_a_checkpoint_has_an_empty_cell() -> None:
 
 def test_a_time_is_written_as_in_a_scenario() -> None:
     with pytest.raises(ValueError, match="add a unit, such as 15s or 15min"):
-        failsim.run(RACE).at("15")
+        run_once(RACE).at("15")
 
 
 @pytest.mark.slow
@@ -170,13 +171,13 @@ def test_hostile_names_are_escaped() -> None:
         of_picture = {"class", "tabindex", "role", "aria-label", "scope", "rowspan", "data-shows"}
         assert {name for element in shown.iter() for name in element.attrib} <= {"style", *of_picture}
         assert not any((ord(char) < 32 and char != "\n") or char == "\u202e" for char in shown.text_content())
-    assert "# <script>alert(1)</script> *a*" in parsed(failsim.run(failsim.loads(hostile.TEXT))).text_content()
+    assert "# <script>alert(1)</script> *a*" in parsed(run_once(failsim.loads(hostile.TEXT))).text_content()
 
 
 @pytest.mark.long
 @pytest.mark.slow
 def test_result_is_one_line_in_a_terminal() -> None:
-    checked, run = failsim.check(RACE), failsim.run(RACE)
+    checked, run = failsim.check(RACE), run_once(RACE)
     shrunk = failsim.shrink(checked.counterexample or "")
     more = [
         shrunk,

@@ -12,6 +12,7 @@ from failsim.judge.wording import format_elapsed
 from failsim.report.console.terminal import console, show_run
 from failsim.report.timeline import timeline
 from tests.library import scenario, verdict_of
+from tests.support.runs import run_once
 
 TWO_SITES = """\
 scenario: Two sites
@@ -67,7 +68,7 @@ def test_the_command_that_removes_a_checkpoint_does_not_prompt() -> None:
 
 
 def test_a_restarted_node_starts_in_its_own_lane() -> None:
-    assert "NODE1: node Paused, back in the cluster" in printed(failsim.run(scenario("13-rolling-patch")), width=60)
+    assert "NODE1: node Paused, back in the cluster" in printed(run_once(scenario("13-rolling-patch")), width=60)
 
 
 @pytest.mark.parametrize(
@@ -75,18 +76,18 @@ def test_a_restarted_node_starts_in_its_own_lane() -> None:
     ["2 nodes, release 2022", "fault: crash (owner of Billing)", "exit code 1: A cluster node is not available"],
 )
 def test_the_timeline_names_the_release_the_owner_and_the_error(expected: str) -> None:
-    assert expected in printed(failsim.run(failsim.loads(TWO_SITES)))
+    assert expected in printed(run_once(failsim.loads(TWO_SITES)))
 
 
 def test_the_simulated_time_needs_verbose() -> None:
-    run = failsim.run(failsim.loads(TWO_SITES))
+    run = run_once(failsim.loads(TWO_SITES))
     assert "simulated" not in printed(run)
     assert f"release 2022, {format_elapsed(run.ended_at)} simulated" in printed(run, verbose=True)
 
 
 @pytest.mark.parametrize(("until", "ended", "shown"), [("", 3630, 100), ("until: 1h", 3600, 3600)])
 def test_an_idle_quarantine_timer_does_not_lengthen_an_open_outage(until: str, ended: int, shown: int) -> None:
-    verdict = failsim.run(failsim.loads(BOTH_DOWN + until))
+    verdict = run_once(failsim.loads(BOTH_DOWN + until))
     assert verdict.ended_at == ended * 1_000_000
     assert timeline(verdict).end == shown * 1_000_000
     assert verdict.outages["Billing"][-1].length == (shown - 40) * 1_000_000
@@ -94,7 +95,7 @@ def test_an_idle_quarantine_timer_does_not_lengthen_an_open_outage(until: str, e
 
 @pytest.mark.parametrize(("model", "count"), [("NodeMajority", 1), ("NodeAndDiskMajority", 0)])
 def test_a_site_cannot_place_a_witness_that_the_model_lacks(model: str, count: int) -> None:
-    document = failsim.run(failsim.loads(TWO_SITES.replace("NodeMajority", model))).to_json()
+    document = run_once(failsim.loads(TWO_SITES.replace("NodeMajority", model))).to_json()
     assert str(document["all_warnings"] if count else document).count("'sites.witness' is ignored") == count
 
 
@@ -116,6 +117,6 @@ steps:
     on: NODE2
     do: [Stop-ClusterResource Web, 'Remove-ItemProperty HKLM:\SOFTWARE\Contoso\Web Port', Start-ClusterResource Web]
 """
-    output = printed(failsim.run(failsim.loads(text)))
+    output = printed(run_once(failsim.loads(text)))
     assert "Fix: wait until the cluster has saved the change" in output
     assert r'reg add "\\NODE2' not in output

@@ -13,6 +13,7 @@ import failsim
 from failsim.report import figures
 from failsim.report.timeline import timeline
 from tests.library import NAMES, verdict_of
+from tests.support.runs import run_once
 
 CROWDED = ("12-forced-quorum", "13-rolling-patch", "merge-conflict", "sql-certificate")
 
@@ -36,7 +37,7 @@ steps:
 def run_night(roles):
     groups = (rf"Role{n}: {{resources: {{App{n}: {{checkpoints: ['SOFTWARE\App{n}']}}}}}}" for n in range(roles))
     keys = (rf"HKLM\SOFTWARE\App{n}: {{Port: 80}}" for n in range(roles))
-    return failsim.run(failsim.loads(NIGHT % (", ".join(groups), ", ".join(keys))))
+    return run_once(failsim.loads(NIGHT % (", ".join(groups), ", ".join(keys))))
 
 
 def draw(draw_into, size):

@@ -17,6 +17,8 @@ from typing import Any
 
 import pytest
 
+from tests.support.runs import run_once
+
 mpl = pytest.importorskip("matplotlib")
 
 import failsim  # noqa: E402
@@ -346,7 +348,7 @@ def test_missing_glyphs_give_one_warning(caplog: pytest.LogCaptureFixture) -> No
 def test_an_edit_outside_the_cluster_is_drawn() -> None:
     text = (ROOT / "scenarios" / "13-rolling-patch.yaml").read_text(encoding="utf-8")
     text = text.replace("foreach", r"reg add HKLM\SOFTWARE\Contoso /v Port /d 1 /f; foreach")
-    data = timeline(failsim.run(failsim.loads(text)))
+    data = timeline(run_once(failsim.loads(text)))
     assert [lifetime.node for lifetime in data.stands][-1] == "ADMIN01"
     assert b">ADMIN01<" in figures.thumbnail(data, "")
 
@@ -374,7 +376,7 @@ def test_figure_bytes_are_deterministic(tmp_path: Path) -> None:
     seed = "2" if os.environ.get("PYTHONHASHSEED") == "1" else "1"
     variables = {**os.environ, "PYTHONPATH": str(ROOT / "sim"), "PYTHONHASHSEED": seed}
     there = subprocess.run(call, cwd=tmp_path, env=variables, capture_output=True, text=True, check=True).stdout
-    here = figures.timeline_files(failsim.run(scenario("offline-edit")))
+    here = figures.timeline_files(run_once(scenario("offline-edit")))
     assert there.split() == [hashlib.sha256(data).hexdigest() for data in here]
 
 
@@ -426,7 +428,7 @@ def test_figure_matches_the_committed_image(name: str, tmp_path: Path) -> None:
 
 
 def test_a_timeline_without_words_has_no_text() -> None:
-    ax = figures.draw_timeline(timeline(failsim.run(scenario("offline-edit"))), axes(), words=False)
+    ax = figures.draw_timeline(timeline(run_once(scenario("offline-edit"))), axes(), words=False)
     assert (list(ax.texts), ax.get_title(), ax.get_xlabel(), ax.get_legend()) == ([], "", "", None)
     assert ax.patches
 

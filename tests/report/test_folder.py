@@ -11,13 +11,13 @@ import pytest
 from hypothesis import given
 from hypothesis import strategies as st
 
-import failsim
 from failsim.cli import main
 from failsim.judge.verdict import Verdict
 from failsim.report.folder import RESERVED, ReportFormat, can_draw, render_reports, sanitize_filename, write_reports
 from failsim.report.missing_matplotlib import MATPLOTLIB_MISSING
 from failsim.report.page.document import list_linked_files
 from tests.library import ROOT, scenario
+from tests.support.runs import run_once
 
 EDIT = ROOT / "scenarios" / "offline-edit.yaml"
 PLAIN = ("--form", "markdown", "--form", "junit", "--form", "trace")
@@ -64,7 +64,7 @@ def test_a_failing_scenario_is_reported_with_status_1(capsys: pytest.CaptureFixt
 
 
 def test_scenarios_with_the_same_name_get_separate_files() -> None:
-    verdict = failsim.run(scenario("offline-edit"))
+    verdict = run_once(scenario("offline-edit"))
     names = ["a/x.yaml", "b/X.yaml", "c\\x.yaml", "x-2.yaml", "junit.yaml", "AUX.yaml", ""]
     made = render_reports(
         [Verdict(verdict.history, file=name) for name in names], {ReportFormat.MARKDOWN, ReportFormat.JUNIT}
@@ -76,7 +76,7 @@ def test_scenarios_with_the_same_name_get_separate_files() -> None:
 
 def test_multiple_pages_get_an_index() -> None:
     """Which no scenario's page takes the place of; pages of one, and other forms, have none."""
-    verdict = failsim.run(scenario("offline-edit"))
+    verdict = run_once(scenario("offline-edit"))
     both = [Verdict(verdict.history, file=name) for name in ("a.yaml", "index.yaml")]
     assert list(render_reports(both, {ReportFormat.PAGE})) == ["a.html", "index-2.html", "index.html"]
     assert "index.html" not in render_reports(both[:1], {ReportFormat.PAGE})
@@ -98,7 +98,7 @@ def test_a_name_is_legal_on_ntfs(name: str) -> None:
 
 def test_every_kind_of_file_in_a_folder_can_be_written_again(tmp_path: Path) -> None:
     forms = [form for form in ReportFormat if form is not ReportFormat.FIGURE or can_draw()]
-    reports = render_reports([failsim.run(EDIT)], forms) | list_linked_files()
+    reports = render_reports([run_once(EDIT)], forms) | list_linked_files()
     write_reports(tmp_path, reports)
     write_reports(tmp_path, dict.fromkeys(reports, b"newer"))
     assert {path.name: path.read_bytes() for path in tmp_path.iterdir()} == dict.fromkeys(reports, b"newer")

@@ -30,11 +30,12 @@ from tests.library import NAMES, ROOT, scenario, verdict_of
 from tests.report import hostile
 from tests.support.junit_schema import HERE, junit_schema
 from tests.support.junit_text import junit
+from tests.support.runs import run_once
 
 
 def failing() -> Verdict:
     text = (ROOT / "scenarios" / "offline-edit.yaml").read_text(encoding="utf-8")
-    return failsim.run(failsim.loads(text.replace("{fate: lost, cause: offline-edit}", "kept")))
+    return run_once(failsim.loads(text.replace("{fate: lost, cause: offline-edit}", "kept")))
 
 
 # --- Markdown -----------------------------------------------------------------------------------------------------
@@ -95,7 +96,7 @@ def test_junit_tells_a_reader_what_failed_and_why() -> None:
     import junitparser
 
     verdict = failing()
-    suites = junitparser.JUnitXml.fromstring(junit([verdict, failsim.run(scenario("offline-edit"))]))
+    suites = junitparser.JUnitXml.fromstring(junit([verdict, run_once(scenario("offline-edit"))]))
     failed, passed = list(suites)
     assert (failed.name, failed.tests, failed.failures) == (verdict.begin.scenario, 5, 1)
     assert (passed.tests, passed.failures, suites.tests, suites.failures) == (5, 0, 10, 1)
@@ -120,7 +121,7 @@ expect:
   events: [1024]
   anomalies: []
 """
-    verdict = failsim.run(failsim.loads(text + wrong))
+    verdict = run_once(failsim.loads(text + wrong))
     found = etree.fromstring(junit([verdict]))
     messages = [line for case in found.iter("failure") for line in str(case.get("message")).split("; ")]
     assert sorted(messages) == sorted(describe_failure(verdict, line) for line in verdict.failure_lines)
@@ -233,7 +234,7 @@ def test_every_library_history_matches_the_schema() -> None:
     ids=str,
 )
 def test_schema_rejects_invalid_events(change: dict[str, Any]) -> None:
-    history = failsim.run(scenario("offline-edit")).history
+    history = run_once(scenario("offline-edit")).history
     written = json.loads(to_lines([each for each in history if isinstance(each, events.Write)]))
     validator = jsonschema.Draft202012Validator(schema())
     validator.validate(written)

@@ -2,10 +2,10 @@
 
 import pytest
 
-import failsim
 from failsim.report.headline import build_headline
 from failsim.report.page.index_row import build_row
 from tests.support.failing_runs import CRASH, FAIL, PLAIN, scenario
+from tests.support.runs import run_once
 
 CRASH_B = "{at: 60s, fault: crash, node: B}"
 LOGGED = "the event log has event ID"
@@ -22,7 +22,7 @@ LOGGED = "the event log has event ID"
     ],
 )
 def test_the_role_and_the_trigger_belong_to_the_failure(steps, expect, what):
-    run = failsim.run(scenario(PLAIN, steps, expect))
+    run = run_once(scenario(PLAIN, steps, expect))
     assert build_headline(run, run.failure_lines).what == what
 
 
@@ -31,8 +31,6 @@ def test_the_first_cause_is_that_of_the_role_in_the_headline():
         "nodes: [A, B, C], groups: {Web: {resources: {W: {possible_owners: [A]}}}, Db: {owner: B, resources: {D: {}}}}"
     )
     steps = f"{{at: 1s, fault: crash, node: B}}, {CRASH}"
-    row = build_row(
-        "", failsim.run(scenario(cluster, steps, "roles: {Web: {online: true}, Db: {max_downtime: 1s}}")), ()
-    )
+    row = build_row("", run_once(scenario(cluster, steps, "roles: {Web: {online: true}, Db: {max_downtime: 1s}}")), ())
     assert row.what == "Db is down for 21 s, but its limit is 1 s. The run has 1 more failure."
     assert "Cause: Detecting the crash takes 20 s" in row.why

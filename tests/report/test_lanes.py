@@ -12,6 +12,7 @@ from failsim.report.timeline import list_outages, timeline
 from tests.library import ROOT, verdict_of
 from tests.support.builder import do, fault
 from tests.support.click_runner import call
+from tests.support.runs import run_once
 from tests.support.two_role_checks import CLUSTER
 
 TEMPORARY_RESOURCE = """\
@@ -29,7 +30,7 @@ steps:
 
 
 def test_a_resource_is_shown_only_while_it_exists() -> None:
-    verdict = failsim.run(failsim.loads(TEMPORARY_RESOURCE))
+    verdict = run_once(failsim.loads(TEMPORARY_RESOURCE))
     history = verdict.history
     created, deleted = (
         index for index, each in enumerate(history) if isinstance(each, events.ResourceCreated | events.ResourceDeleted)
@@ -68,7 +69,7 @@ def test_the_witness_is_offline_while_its_fault_lasts(model: str, fault: str) ->
     text = (ROOT / "scenarios" / "10-site-outage.yaml").read_text(encoding="utf-8")
     text = text.replace("[E1, E2]", "[E1, E2, witness]").replace("crash, site: East", f"{fault}, for: 60s")
     text = text.replace(r"NodeAndFileShareMajority, witness: '\\FILES\Witness'", model)
-    spans = timeline(failsim.run(failsim.loads(text))).quorum
+    spans = timeline(run_once(failsim.loads(text))).quorum
     assert [(span.start / 1e6, span.end / 1e6) for span in spans if span.what == "offline"] == [(20, 80)]
 
 

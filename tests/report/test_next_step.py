@@ -20,6 +20,7 @@ from tests.support.failing_runs import (
     summarize,
 )
 from tests.support.junit_text import junit
+from tests.support.runs import run_once
 
 
 @pytest.mark.parametrize(
@@ -47,7 +48,7 @@ def test_the_changed_setting_is_named_and_its_fix_works(cluster, steps, expect, 
     assert f"{setting} is {shown}" in " ".join(summary.causes)
     assert summary.next_step.startswith(f"Next step: change {setting} from {value}")
     assert f"to its default ({default}" in summary.next_step
-    assert failsim.run(scenario(cluster % default, steps, expect)).passed
+    assert run_once(scenario(cluster % default, steps, expect)).passed
 
 
 @pytest.mark.parametrize(
@@ -85,7 +86,7 @@ def test_a_fix_never_leaves_a_role_down():
     limit = "roles: {App: {max_failovers: 1}}"
     summary = summarize(cluster, steps, limit)
     assert (summary.passed, summary.next_step) == (False, "")
-    assert failsim.run(scenario(cluster.replace("5", "1"), steps, limit)).passed
+    assert run_once(scenario(cluster.replace("5", "1"), steps, limit)).passed
 
 
 def test_a_pass_needs_no_advice():
@@ -96,7 +97,7 @@ def test_a_pass_needs_no_advice():
 def test_searches_and_junit_give_the_cause_and_the_fix():
     failing = scenario(SLOW, CRASH, QUICK)
     searches = failsim.check(failing), failsim.sweep(failing, seeds=2, jobs=1)
-    for text in (*(result._repr_html_() for result in searches), junit([failsim.run(failing)]).decode()):
+    for text in (*(result._repr_html_() for result in searches), junit([run_once(failing)]).decode()):
         assert "SameSubnetThreshold is 120" in text
         assert "change SameSubnetThreshold from 120" in text
 
@@ -118,7 +119,7 @@ def test_a_role_is_quoted_as_written_and_is_not_found_where_it_does_not_run():
     ],
 )
 def test_an_ordinary_move_is_not_called_partly_online(step, is_told):
-    found = failsim.run(scenario(SQL, "{do: Move-ClusterGroup App}" + step, "")).availability
+    found = run_once(scenario(SQL, "{do: Move-ClusterGroup App}" + step, "")).availability
     assert found.roles["App"].to_json()["partly_online"]["length"]
     assert ("partly online" in " ".join(describe_availability(found))) is is_told
 
@@ -128,7 +129,7 @@ def test_an_and_dependency_across_subnets_is_reported_at_the_dependency():
     cluster = f"nodes: [A, B], groups: {{App: {{resources: {{{addresses}, Name: {{depends_on: %s}}}}}}}}"
     with pytest.raises(failsim.ScenarioError, match="write an OR dependency") as error:
         scenario(cluster % "[IP A, IP B]", CRASH, "")
-    assert failsim.run(scenario(cluster % str(error.value).rpartition("depends_on: ")[2], CRASH, ONLINE)).passed
+    assert run_once(scenario(cluster % str(error.value).rpartition("depends_on: ")[2], CRASH, ONLINE)).passed
 
 
 @pytest.mark.parametrize(("lease", "is_advised"), [(20_000, True), (60_000, False), (90_000, False)])

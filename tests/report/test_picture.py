@@ -5,6 +5,7 @@ import pytest
 import failsim
 from failsim.report.picture import find_opening, picture_at, tell
 from tests.library import NAMES, variants
+from tests.support.runs import run_once
 
 CLUSTER = r"""
 cluster:
@@ -22,7 +23,7 @@ EDIT = r"{{at: {}, on: {}, do: 'Set-ItemProperty HKLM:\SOFTWARE\Orders {}', as: 
 
 
 def run(*steps, expect="{}"):
-    return failsim.run(failsim.loads(f"scenario: Test{CLUSTER}steps: [{', '.join(steps)}]\nexpect: {expect}"))
+    return run_once(failsim.loads(f"scenario: Test{CLUSTER}steps: [{', '.join(steps)}]\nexpect: {expect}"))
 
 
 def opening_picture(result):
@@ -33,7 +34,7 @@ def opening_picture(result):
 @pytest.mark.parametrize("name", NAMES)
 def test_role_is_drawn_as_its_outages_say(name):
     for scenario in variants(name):
-        result = failsim.run(scenario)
+        result = run_once(scenario)
         scenes = tell(result)
         assert all(scene.sentence for scene in scenes)
         for at, picture in {scene.at: scene.picture for scene in scenes}.items():  # the last of each instant
@@ -147,6 +148,6 @@ def test_removed_role_is_no_longer_drawn():
 
 
 def test_save_is_told_with_the_value_that_was_saved():
-    saves = [scene for scene in tell(failsim.run(variants("merged-edit")[0])) if scene.kind == "save"]
+    saves = [scene for scene in tell(run_once(variants("merged-edit")[0])) if scene.kind == "save"]
     assert saves
     assert all(f"= {scene.picture.store.copy.value} " in scene.sentence for scene in saves)

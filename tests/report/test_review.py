@@ -11,6 +11,7 @@ from failsim.cli import main
 from failsim.judge.outages.parts import Part, Phrase, describe_parts, separate_faults
 from failsim.report.availability.charts import chart_downtime
 from failsim.report.availability.fault_sets import group_by_faults
+from tests.support.runs import run_once
 
 
 def design(folder, *crashed, at="30s"):
@@ -72,7 +73,7 @@ def test_compare_shows_downtime_and_quorum(tmp_path):
 
 
 def test_a_run_without_writes_is_drawn_with_its_outages(tmp_path, ax):
-    drawn = texts(failsim.run(design(tmp_path, "A", "B", "C")).plot(ax))
+    drawn = texts(run_once(design(tmp_path, "A", "B", "C")).plot(ax))
     assert {"MARCH1", "down to the end (quorum-lost)"} <= set(drawn)
     assert "quorum disk" not in drawn
 

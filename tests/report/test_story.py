@@ -10,6 +10,7 @@ from failsim.report.console.story import Row, condense
 from failsim.report.console.terminal import console, print_paragraph, show_timeline
 from failsim.report.quorum import list_votes
 from tests.library import verdict_of
+from tests.support.runs import run_once
 
 POWER_LOSS = """\
 scenario: Power loss
@@ -30,7 +31,7 @@ def show(verdict, **options) -> list[str]:
 
 
 def test_a_failover_names_the_role_and_verbose_names_its_resources():
-    verdict = failsim.run(failsim.loads(POWER_LOSS))
+    verdict = run_once(failsim.loads(POWER_LOSS))
     assert show(verdict) == [
         "      0 s  N1       fault: crash for 5 min; node Down; Shop Offline",
         "     27 s  cluster  quorum with 2 of 3 votes (N2, the witness)",
@@ -44,13 +45,13 @@ def test_a_failover_names_the_role_and_verbose_names_its_resources():
 
 def test_a_role_is_online_when_its_outage_ends_and_not_after_its_auxiliary_resources():
     text = POWER_LOSS.replace("Disk: {}", "Disk: {}, Agent: {auxiliary: true, depends_on: [App]}")
-    verdict = failsim.run(failsim.loads(text))
+    verdict = run_once(failsim.loads(text))
     assert verdict.outages["Shop"][0].end == 29_000_000
     assert [line for line in show(verdict) if "Online" in line] == ["     29 s  N2       Shop Online"]
 
 
 def test_sixteen_nodes_fit_80_columns_in_ascii():
-    lines = show(failsim.run(failsim.loads(POWER_LOSS.replace("N1, N2", ", ".join(f"N{n}" for n in range(1, 17))))))
+    lines = show(run_once(failsim.loads(POWER_LOSS.replace("N1, N2", ", ".join(f"N{n}" for n in range(1, 17))))))
     assert len(lines) <= 8
     assert all(len(line) <= 80 and line.isascii() for line in lines)
 
@@ -92,7 +93,7 @@ def test_a_change_does_not_overtake_an_earlier_one_of_its_role():
 
 
 def run_steps(*steps: str, cluster: str = ""):
-    return failsim.run(failsim.loads(f"{POWER_LOSS.partition('steps:')[0]}  {cluster}\nsteps: [{', '.join(steps)}]"))
+    return run_once(failsim.loads(f"{POWER_LOSS.partition('steps:')[0]}  {cluster}\nsteps: [{', '.join(steps)}]"))
 
 
 def test_resources_that_different_steps_stop_keep_their_own_times():

@@ -24,6 +24,7 @@ from failsim.report.picture.storyboard import list_panels
 from tests.library import NAMES, ROOT, verdict_of
 from tests.support.builder import do, fault, nodes
 from tests.support.command_line import called
+from tests.support.runs import run_once
 
 SHOP = nodes("A", "B", release=2022).checkpoint("Shop", "Till", r"SOFTWARE\Shop", Port=80)
 LOST = SHOP.steps(
@@ -193,7 +194,7 @@ def test_the_value_travels_in_the_animation():
 @pytest.mark.slow
 @pytest.mark.parametrize("size", [(6.4, 4.8), (9, 4)])
 def test_figures_fit_the_callers_axes(size):
-    run, check = failsim.run(RESTART), failsim.check(RESTART)
+    run, check = run_once(RESTART), failsim.check(RESTART)
     for plot in (run.at("1min").plot, check.plot, check.plot_picture):
         assert list_flaws(draw_in_own_axes(plot, size)) == []
     assert draw_in_own_axes(run.plot, size).title.get_window_extent().x0 >= 0
@@ -210,7 +211,7 @@ def test_the_commands_write_what_python_writes(command, name, start, tmp_path, m
     monkeypatch.chdir(tmp_path)
     scenario = ROOT / "sim" / "failsim" / "data" / "demo.yaml"
     assert called(capsys, command, *([str(scenario)] if command == "run" else []), "--figure", name)[0] == 0
-    failsim.run(scenario).save_figure(f"python-{name}")
+    run_once(scenario).save_figure(f"python-{name}")
     assert (tmp_path / name).read_bytes().startswith(start)
     assert (tmp_path / name).read_bytes() == (tmp_path / f"python-{name}").read_bytes()
 

@@ -7,6 +7,7 @@ import io
 import failsim
 from failsim.report.console.terminal import console, show_timeline
 from failsim.report.failure_text import extract_stable_lines, render_golden
+from tests.support.runs import run_once
 
 CLUSTER = r"""scenario: A service with two keys
 cluster:
@@ -23,7 +24,7 @@ steps:
 
 def shown(scenario: str) -> str:
     out = io.StringIO()
-    show_timeline(failsim.run(failsim.loads(scenario)), console(out, width=160))
+    show_timeline(run_once(failsim.loads(scenario)), console(out, width=160))
     return " ".join(out.getvalue().split())
 
 
@@ -38,7 +39,7 @@ def test_save_shows_its_key_if_the_resource_has_several_checkpoints() -> None:
 
 
 def test_golden_verdict_records_facts_and_not_wording() -> None:
-    found = render_golden(failsim.run(failsim.loads(CLUSTER)))
+    found = render_golden(run_once(failsim.loads(CLUSTER)))
     assert extract_stable_lines(found.replace("an operator", "somebody")) == extract_stable_lines(found)
     for other in (found.replace("port: kept", "port: lost"), found.replace("Port = 81", "Port = 80")):
         assert extract_stable_lines(other) != extract_stable_lines(found)

@@ -14,7 +14,6 @@ import pytest
 from click.testing import CliRunner, Result
 
 import failsim
-from failsim import api
 from failsim.cli import main
 from failsim.declarations.risks import RISK_RULES
 from failsim.history.account import EXPOSED
@@ -23,6 +22,7 @@ from failsim.judge import rule_ids
 from failsim.rules import CLUSTERS, FATES_WITH_CAUSES, RISKS, RULES, Example, Rule
 from failsim.scripts.report.findings import findings
 from failsim.syntax.reason_wording import REMEDIES, WORDINGS
+from tests.support.runs import run_once
 
 
 @pytest.fixture(autouse=True)
@@ -52,7 +52,7 @@ def runbook(text: str, cluster: str = "basic", options: str = "", name: str = "c
 def run_example(rule: Rule, example: Example, options: str) -> tuple[int, set[str]]:
     if rule.language == "yaml":
         Path("scenario.yaml").write_text(f"{CLUSTERS[example.cluster].yaml}\n{example.text}\n", encoding="utf-8")
-        verdict = api.run("scenario.yaml")
+        verdict = run_once("scenario.yaml")
         return {True: 0, False: 1, None: 3}[verdict.passed], {each.id for each in findings(verdict)}
     name = "ticket.txt" if rule.language == "text" else "change.ps1"
     code, found = runbook(example.text, example.cluster, options, name)

@@ -6,6 +6,7 @@ import failsim
 from failsim.judge.verdict import Verdict
 from failsim.scenario.cases import with_all_cases, with_case
 from failsim.scenario.model import Scenario
+from tests.support.runs import run_once
 
 CLUSTER = r"""scenario: One role
 cluster:
@@ -27,4 +28,4 @@ def load_case(text: str, answers: dict[str, str] | None = None, cluster: str = C
 
 
 def run_case(text: str, answers: dict[str, str] | None = None, cluster: str = CLUSTER) -> Verdict:
-    return failsim.run(load_case(text, answers, cluster))
+    return run_once(load_case(text, answers, cluster))

@@ -16,6 +16,7 @@ from failsim.cli.runbook import runbook
 from failsim.explore.runs.alternatives import list_variants
 from failsim.scenario.model import Scenario
 from failsim.scripts.runbook.procedure import Procedure, ProcedureOptions
+from tests.support.runs import run_once
 
 CLUSTER = "cluster:\n  nodes: [A1, A2]\n  sql_server: {version: 2019, instance: HR, network_name: HRVS%s}\n"
 ROOT = r"HKLM:\SOFTWARE\Microsoft\Microsoft SQL Server\MSSQL15.HR"
@@ -60,19 +61,19 @@ def invoke(folder: Path, text: str, *more: str, guess: bool = False) -> Result:
     ],
 )
 def test_result_holds_in_every_alternative(text: str, more: str, passed: bool | None) -> None:
-    assert failsim.run(scenario(text, more)).passed is passed
+    assert run_once(scenario(text, more)).passed is passed
 
 
 def test_only_touched_checkpoints_are_varied() -> None:
     made = [scenario(text) for text in ("Write-Host 1", EDIT, AGENT)]
-    assert [len(list_variants(each, [failsim.run(each)])) for each in made] == [1, 2, 3]
+    assert [len(list_variants(each, [run_once(each)])) for each in made] == [1, 2, 3]
 
 
 @pytest.mark.slow
 @pytest.mark.parametrize("text", [DISPUTED, AGENT])
 def test_every_function_is_inconclusive(text: str) -> None:
     saved = failsim.loads(scenario(text).text)
-    run = failsim.run(saved)
+    run = run_once(saved)
     for result in (run, failsim.replay(run.replay), failsim.check(saved), failsim.sweep(saved, seeds=1, jobs=1)):
         assert result.passed is None
         assert "Get-ClusterCheckpoint" in result.reasons[0]
@@ -88,13 +89,13 @@ def test_command_gives_both_results(tmp_path: Path, more: tuple[str, ...]) -> No
 
 
 def test_advice_names_no_resource_that_may_not_hold_the_checkpoint() -> None:
-    write = failsim.run(scenario(f"{STOP_ROLE}\n{EDIT}\n{START}")).writes["line 2"]
+    write = run_once(scenario(f"{STOP_ROLE}\n{EDIT}\n{START}")).writes["line 2"]
     assert not any("Checkpoint" in line for line in write.advice)
     assert write.advice or write.advised.fix
 
 
 def test_stale_read_names_the_resource_that_reads() -> None:
-    run = failsim.run(scenario(f"{STOP_ROLE}\n{EDIT}\n{START}", ", checkpoints_on: network-name"))
+    run = run_once(scenario(f"{STOP_ROLE}\n{EDIT}\n{START}", ", checkpoints_on: network-name"))
     assert [each.detail.partition(" started")[0] for each in run.anomalies] == ["SQL Server (HR)"]
 
 
@@ -148,7 +149,7 @@ def test_wrong_key_is_not_copied_to_other_nodes() -> None:
 def test_guess_survives_in_a_saved_scenario(tmp_path: Path) -> None:
     result = invoke(tmp_path, EDIT, "--json", "--scenario", str(tmp_path / "s.yaml"), guess=True)
     assert json.loads(result.stdout)["inferred_cluster"]["init_command"].startswith("failsim init")
-    assert failsim.run(tmp_path / "s.yaml").passed is None
+    assert run_once(tmp_path / "s.yaml").passed is None
 
 
 def test_worker_can_check_a_procedure() -> None:

@@ -6,6 +6,7 @@ import failsim
 from failsim.cli.exit_codes import exit_code_for_runs
 from failsim.scripts.runbook.fix import find_correction
 from tests.runbook.procedures import MAIL, PROCEDURES, SCAN
+from tests.support.runs import run_once
 
 LOSSY = [each for each in PROCEDURES if each.status == 1]
 
@@ -51,11 +52,11 @@ def test_a_fix_is_verified_only_if_it_cannot_restore_a_stale_backup():
 def test_losing_procedure_is_fixed(procedure):
     text, verdict = fixed(procedure.file, procedure.cluster, procedure.text, procedure.on)
     assert text != procedure.text
-    first = failsim.run(
+    first = run_once(
         failsim.runbook(procedure.file, failsim.loads(procedure.cluster), text=procedure.text, on=procedure.on)
     )
     assert {each.text for each in verdict.passed_over} <= {each.text for each in first.passed_over}
-    again = failsim.run(failsim.runbook(procedure.file, failsim.loads(procedure.cluster), text=text, on=procedure.on))
+    again = run_once(failsim.runbook(procedure.file, failsim.loads(procedure.cluster), text=text, on=procedure.on))
     assert all(write.survives for write in again.writes)
     # A command that the cluster already rejects in the original text is not corrected, and still fails the procedure.
     rejected = any(each.subject == "commands" for each in first.failed) and again.failed

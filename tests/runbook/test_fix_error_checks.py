@@ -10,6 +10,7 @@ from failsim.scripts.runbook.fix import _only_adds_symptoms
 from failsim.scripts.runbook.procedure import describe_fix
 from failsim.scripts.runbook.repair.equivalence import TracedRun, list_effects
 from tests.support.fix_search import ADD, CLUSTER, KEY, PORT, SET, fix
+from tests.support.runs import run_once
 
 OFF, ON = "cluster res Quotes /offline /wait", "cluster res Quotes /online /wait"
 STOP, START = "Stop-ClusterResource Quotes", "Start-ClusterResource Quotes"
@@ -96,7 +97,7 @@ def test_a_fix_for_a_loop_over_the_nodes_covers_every_owner():
     found = fix("a.cmd", "\n".join(lines))
     for owner in ("ALDER", "BIRCH"):
         cluster = CLUSTER.role("Quotes Role", owner=owner).load()
-        verdict = failsim.run(failsim.runbook("a.cmd", cluster, text=found.text))
+        verdict = run_once(failsim.runbook("a.cmd", cluster, text=found.text))
         # If the removal fails in the owner's round, the script ends with an error and has edited only the other node.
         assert verdict.passed or (owner == "BIRCH" and all("fails the 2nd time" in why for why in verdict.reasons))
 

@@ -16,6 +16,7 @@ from failsim.scenario.script_protocol import InputError, Inputs
 from failsim.scripts.runbook.infer import infer_cluster, infer_guess
 from failsim.syntax.yaml_document import ScenarioError
 from tests.runbook.procedures import PROCEDURES
+from tests.support.runs import run_once
 
 SQL = r"HKLM:\SOFTWARE\Microsoft\Microsoft SQL Server"
 APP = r"HKLM:\SOFTWARE\Tern\Billing"
@@ -81,7 +82,7 @@ CASES = {
 
 
 def fates(file: str, cluster: Scenario | str, arguments: tuple[str, ...]) -> tuple[bool | None, list[str]]:
-    run = failsim.run(failsim.runbook(file, cluster, arguments=arguments))
+    run = run_once(failsim.runbook(file, cluster, arguments=arguments))
     return run.passed, [each["fate"] for each in run.to_json()["writes"]]
 
 
@@ -158,7 +159,7 @@ def test_a_saved_scenario_remains_a_guess() -> None:
     guessed = infer_cluster(text, "a.ps1")
     saved = loads(failsim.runbook("a.ps1", guessed, text=text).text)
     assert (saved.inferred, saved.init_command) == (guessed.inferred, guessed.init_command)
-    assert failsim.run(saved).passed is None
+    assert run_once(saved).passed is None
 
 
 @pytest.mark.long
@@ -166,7 +167,7 @@ def test_a_saved_scenario_remains_a_guess() -> None:
 def test_realistic_procedures_never_pass_and_rarely_fail_wrongly(batch) -> None:
     for each in PROCEDURES[batch::8]:
         guessed = infer_cluster(each.text, each.file, on=each.on)
-        passed = failsim.run(failsim.runbook(each.file, guessed, text=each.text, on=each.on)).passed
+        passed = run_once(failsim.runbook(each.file, guessed, text=each.text, on=each.on)).passed
         assert not passed, each.file
         # That one changes a key without a checkpoint while the role is offline.
         assert (passed is False and each.status != 1) == (each.file == "licence-server.ps1"), each.file

@@ -13,6 +13,7 @@ from hypothesis import strategies as st
 import failsim
 from tests import sizes
 from tests.library import RUNBOOKS, scenario
+from tests.support.runs import run_once
 
 CLUSTER = scenario("offline-edit")
 SPOOLER = r"HKLM\SOFTWARE\Contoso\Spooler"
@@ -24,7 +25,7 @@ CMDLET = r"Set-ItemProperty HKLM:\SOFTWARE\Contoso\Spooler Mode live"
 
 
 def run_text(text, **options):
-    return failsim.run(failsim.runbook("x.txt", CLUSTER, text=text, **options))
+    return run_once(failsim.runbook("x.txt", CLUSTER, text=text, **options))
 
 
 def edits(text, **options):
@@ -104,7 +105,7 @@ def test_a_fix_changes_the_node_of_a_remote_program(wrapper: str) -> None:
 
 def test_a_service_is_started_where_it_was_stopped() -> None:
     text = f"net stop clussvc\n{PORT}\nnet start clussvc\ncluster node"
-    run = failsim.run(failsim.runbook("x.txt", CLUSTER, text=text))
+    run = run_once(failsim.runbook("x.txt", CLUSTER, text=text))
     assert run.resources["Spooler"] == {"state": "Online", "node": "NODE1"}  # NODE2 had it, and lost power
     assert run.writes["line 2"].cause is failsim.Cause.WRONG_NODE
 
@@ -112,7 +113,7 @@ def test_a_service_is_started_where_it_was_stopped() -> None:
 def test_on_several_nodes_each_has_its_own_verdict() -> None:
     text = f"Invoke-Command NODE1,NODE2 {{ {PORT} }}"
     assert edits(text) == [("NODE1", "Port"), ("NODE2", "Port")]
-    run = failsim.run(failsim.runbook("x.txt", CLUSTER, text=text))
+    run = run_once(failsim.runbook("x.txt", CLUSTER, text=text))
     assert run.writes.labels == ("line 1 on NODE1", "line 1 on NODE2")
 
 
@@ -150,7 +151,7 @@ def test_an_error_in_a_cmdlet_can_skip_a_program() -> None:
 def test_an_exported_list_has_the_same_history() -> None:
     text = f"{CMDLET}\nEnter-PSSession NODE2\n{PORT} >nul\nexit\n{LEVEL}"
     built = failsim.runbook("x.txt", CLUSTER, text=text)
-    writes = [failsim.run(each).to_json()["writes"] for each in (built, failsim.loads(built.text))]
+    writes = [run_once(each).to_json()["writes"] for each in (built, failsim.loads(built.text))]
     assert [(write["label"], write["node"], write["at"], write["fate"]) for write in writes[0]] == [
         (write["label"], write["node"], write["at"], write["fate"]) for write in writes[1]
     ]
@@ -160,7 +161,7 @@ def test_an_exported_list_has_the_same_history() -> None:
 @pytest.mark.parametrize(("joined", "data"), [("||", 8080), ("&&", 80)])
 def test_commands_after_a_failure_follow_the_shell_rules(joined: str, data: int) -> None:
     text = f"reg query {SPOOLER}\\None {joined} {PORT}"
-    run = failsim.run(failsim.runbook("x.txt", CLUSTER, text=text))
+    run = run_once(failsim.runbook("x.txt", CLUSTER, text=text))
     assert run.to_json()["registry"]["NODE2"][SPOOLER]["Port"] == data
 
 
@@ -256,4 +257,4 @@ def test_mutated_runbook_is_read_or_rejected_with_a_location(batch: int) -> None
 @pytest.mark.parametrize("rest", ["% Terminate", "% { Stop-ClusterResource Spooler }"])
 def test_a_command_with_unknown_input_does_not_run_without_it(rest: str) -> None:
     text = f"gwmi Win32_Process | {rest}\n{PORT}"
-    assert failsim.run(failsim.runbook("x.txt", CLUSTER, text=text)).passed is None
+    assert run_once(failsim.runbook("x.txt", CLUSTER, text=text)).passed is None

@@ -4,6 +4,7 @@ import pytest
 
 import failsim
 from tests.support.builder import nodes
+from tests.support.runs import run_once
 
 CLUSTER = nodes("N1", "N2", "N3", release=2019).checkpoint("App", "Svc", r"SOFTWARE\App", Port=80).load()
 EDIT = r"Set-ItemProperty HKLM:\SOFTWARE\App Port 8080"
@@ -43,7 +44,7 @@ def test_a_script_that_passes_in_every_timing_keeps_its_single_run():
 
 @pytest.mark.parametrize("text", [f"{EDIT}\n{RESTART}", f"{EDIT}\nMove-ClusterGroup App -Node N2"])
 def test_a_script_that_waits_leaves_no_timing_open(text):
-    assert not failsim.run(failsim.runbook("a.ps1", CLUSTER, text=text)).monitor.facts.has_open_timing
+    assert not run_once(failsim.runbook("a.ps1", CLUSTER, text=text)).monitor.facts.has_open_timing
 
 
 @pytest.mark.parametrize(
@@ -58,7 +59,7 @@ def test_a_script_that_waits_leaves_no_timing_open(text):
     ],
 )
 def test_copies_of_a_block_race_over_a_role(text, races):
-    unresolved = failsim.run(failsim.runbook("a.ps1", CLUSTER, text=text)).unresolved
+    unresolved = run_once(failsim.runbook("a.ps1", CLUSTER, text=text)).unresolved
     assert {"on all nodes at once" in each.why for each in unresolved} == ({True} if races else set())
 
 
@@ -141,7 +142,7 @@ def test_the_simulated_order_of_copies_hides_no_race(block, races, order):
         "registry": {"all": {r"HKLM\SOFTWARE\App": {"Port": 80}}},
     }
     text = f"Invoke-Command {order} {{ {block} }}; Start-ClusterResource Svc"
-    unresolved = failsim.run(failsim.runbook("a.ps1", cluster, text=text)).unresolved
+    unresolved = run_once(failsim.runbook("a.ps1", cluster, text=text)).unresolved
     assert {"on all nodes at once" in each.why for each in unresolved} == ({True} if races else set())
 
 

@@ -7,6 +7,7 @@ import pytest
 import failsim
 from failsim.judge.fates.outdated_backups import BACK_UP_ON_OWNER
 from tests.judge.two_nodes import KEY, case
+from tests.support.runs import run_once
 
 SAME = case(registry={"all": {KEY: {"Port": 80, "Database": "NEW"}}})
 OUTDATED = case(registry={"all": {KEY: {"Port": 80, "Database": "NEW"}}, "B": {KEY: {"Database": "OLD"}}})
@@ -207,5 +208,5 @@ def test_no_pass_and_no_fix_spreads_the_outdated_value(cluster, source):
             lines = (result.fix.text,)
         elif result.findings():
             continue
-        end = failsim.run(OUTDATED | {"steps": [{"on": "A", "script": "\n".join(lines)}]}).to_json()
+        end = run_once(OUTDATED | {"steps": [{"on": "A", "script": "\n".join(lines)}]}).to_json()
         assert end["registry"][end["resources"]["App"]["node"]][KEY]["Database"] == "NEW", lines

@@ -8,6 +8,7 @@ import pytest
 import failsim
 from failsim.cli.exit_codes import exit_code_for_runs
 from tests.runbook.procedures import PROCEDURES
+from tests.support.runs import run_once
 
 FROM_BEST = ("kept", "superseded", "unprotected", "stranded", "lost", "rejected")
 LONG = {each.file for number, each in enumerate(e for e in PROCEDURES if e.status == 0) if number % 6}
@@ -20,7 +21,7 @@ load_cluster = cache(failsim.loads)
 @pytest.mark.parametrize("procedure", CASES, ids=lambda each: each.file)
 def test_procedure_gets_the_expected_verdict(procedure):
     cluster = load_cluster(procedure.cluster)
-    verdict = failsim.run(failsim.runbook(procedure.file, cluster, text=procedure.text, on=procedure.on))
+    verdict = run_once(failsim.runbook(procedure.file, cluster, text=procedure.text, on=procedure.on))
     fates = {}
     for write in verdict.writes:
         line = int(re.match(r"line (\d+)", write.label)[1])

@@ -20,6 +20,7 @@ from failsim.scripts.runbook.disturbances.stops import require_undoing
 from failsim.scripts.runbook.procedure import Procedure, ProcedureOptions
 from failsim.scripts.runbook.result import ProcedureResult
 from tests.support.disturbed_checks import CLUSTER, EDIT, LOOKUP, SECOND, disturbed
+from tests.support.runs import run_once
 
 REMOTE = f"Invoke-Command -ComputerName $owner {{\n{EDIT}}}\n"
 
@@ -70,7 +71,7 @@ def test_the_window_includes_every_time_that_loses_the_change() -> None:
     remaining, windows = measure_windows(checked, None, SECOND)
     (window,) = (each for each in windows if not each.accepted)
     times = range(3_500_000, 9 * SECOND, 500_000)
-    runs = {at: failsim.run(replace(checked.scenario, choices={"may/1/1": 1, DISTURBANCE: at})) for at in times}
+    runs = {at: run_once(replace(checked.scenario, choices={"may/1/1": 1, DISTURBANCE: at})) for at in times}
     losing = [at for at, run in runs.items() if not run.passed]
     assert (remaining.passed, window.kind) == (False, WindowKind.BOUNDED)
     assert window.length is not None

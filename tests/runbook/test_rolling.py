@@ -7,6 +7,7 @@ import pytest
 import failsim
 from failsim.gate.config import load_config
 from failsim.report.console.terminal import console
+from tests.support.runs import run_once
 
 CLUSTER = r"""
 cluster:
@@ -54,7 +55,7 @@ def test_two_restarts_at_once_cost_the_quorum_and_both_nodes_return():
 
 
 @pytest.mark.sampled(one_in=3)
-@pytest.mark.parametrize("simulate", [failsim.run, failsim.check])
+@pytest.mark.parametrize("simulate", [run_once, failsim.check])
 @pytest.mark.parametrize("comment", ["", " # failsim: ignore[quorum-lost] planned outage"])
 def test_the_scenario_of_a_script_also_fails_without_quorum(simulate, comment):
     text = f"Write-Host start\nRestart-Computer APP2, APP3 -Force{comment}"
@@ -96,7 +97,7 @@ def test_a_local_edit_outside_reaches_no_node(edit, outcome):
     assert f"change.ps1:2: {outcome}" in shown(result, timeline=True)
     assert "JUMP01, a computer outside" in result.to_json()["runs"]
     assert "JUMP01" in result.to_html()
-    assert failsim.run(failsim.loads(result.scenario.text)).passed is False
+    assert run_once(failsim.loads(result.scenario.text)).passed is False
 
 
 @pytest.mark.parametrize("line", ["Stop-Service App", "Get-ClusterNode", r"gp HKLM:\SOFTWARE\App", "Restart-Computer"])

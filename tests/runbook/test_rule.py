@@ -12,6 +12,7 @@ from failsim.cli import main
 from failsim.report.console.terminal import console
 from failsim.scripts.runbook import owners, search
 from tests.runbook.small_checks import try_only
+from tests.support.runs import run_once
 from tests.support.two_role_checks import EDIT, START, STOP, UNDO, check, cluster, shown
 
 BUSY = "Get-Process Backup"
@@ -179,7 +180,7 @@ def _search(scenario):
 
 def test_a_saved_scenario_checks_every_case_and_its_token_replays_one():
     saved = failsim.loads(check(f"if (-not ({BUSY})) {{ return }}", STOP, EDIT, START).scenario.text)
-    run, checked = failsim.run(saved), failsim.check(saved)
+    run, checked = run_once(saved), failsim.check(saved)
     assert (run.passed, checked.passed) == (False, False)
     for again in (failsim.replay(run.replay), failsim.replay(checked.counterexample, saved)):
         assert (again.diverged, again.failures) == (None, run.failures)
@@ -192,7 +193,7 @@ def test_a_sweep_does_not_pass_on_one_of_several_cases():
 
 def test_a_scenario_without_cases_skips_both_branches():
     text = check(f"if ({BUSY}) {{ {EDIT} }} else {{ {UNDO} }}").scenario.text
-    run = failsim.run(failsim.loads(text.replace("cases: all\n", "")))
+    run = run_once(failsim.loads(text.replace("cases: all\n", "")))
     assert (run.passed, len(run.writes)) == (None, 0)
 
 
@@ -334,7 +335,7 @@ def test_saved_scenario_names_its_conditional_loss_and_replays_without_a_warning
     saved = tmp_path / "saved.yaml"
     saved.write_text(check(f"if ({BUSY}) {{ {STOP} }}", EDIT, START).scenario.text)
     assert "INCONCLUSIVE: the procedure fails in some cases." in CliRunner().invoke(main, ["check", str(saved)]).output
-    assert "warning" not in CliRunner().invoke(main, ["replay", failsim.run(saved).replay]).output
+    assert "warning" not in CliRunner().invoke(main, ["replay", run_once(saved).replay]).output
 
 
 @pytest.mark.slow

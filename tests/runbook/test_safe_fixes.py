@@ -9,6 +9,7 @@ from failsim.scenario.script_protocol import TracedCall
 from failsim.scripts.runbook.fix import find_correction
 from failsim.scripts.runbook.repair.rewrites import enable_what_if
 from tests.runbook.procedures import MAIL, SCAN
+from tests.support.runs import run_once
 
 KEY, SCAN_KEY = "HKLM:\\SOFTWARE\\Corvin\\Relay", "HKLM:\\SOFTWARE\\Lumen\\Scan"
 STOP, START = "Stop-ClusterGroup 'Relay Role'", "Start-ClusterGroup 'Relay Role'"
@@ -238,7 +239,7 @@ def test_no_remote_call_is_nested_in_another():
 def test_an_edit_stays_on_the_node_whose_key_is_exported_afterwards():
     export = "reg export HKLM\\SOFTWARE\\Corvin after.reg /y"
     found = fix("a.ps1", "Move-ClusterGroup 'Relay Role'", "Add-Content change.log moved", EDIT, export)
-    verdict = failsim.run(failsim.runbook("a.ps1", failsim.loads(MAIL), text=found.text))
+    verdict = run_once(failsim.runbook("a.ps1", failsim.loads(MAIL), text=found.text))
     assert not found.refusal
     assert {write.node for write in verdict.writes} == set(verdict.begin.nodes)
 

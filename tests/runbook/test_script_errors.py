@@ -7,6 +7,7 @@ import pytest
 import failsim
 from failsim.history.account import MAYBE_REJECTED
 from tests.runbook.one_case import ADD, CLUSTER, KEY, REMOVE, TRACE, load_case, run_case
+from tests.support.runs import run_once
 
 CREATE = f"New-ItemProperty {KEY} -Name Port -Value 8443 -PropertyType DWord"
 SET = f"Set-ItemProperty {KEY} Port 8443"
@@ -62,7 +63,7 @@ def test_intended_data_on_a_passive_node_is_not_the_intended_state() -> None:
 
 def test_handled_error_also_passes_in_a_scenario() -> None:
     step = f"steps:\n  - on: A\n    shell: powershell\n    script: '{caught(ADD)}'\nexpect: {{changes: survive}}"
-    assert failsim.run(failsim.loads(CLUSTER.replace("steps: []", step))).passed is True
+    assert run_once(failsim.loads(CLUSTER.replace("steps: []", step))).passed is True
 
 
 @pytest.mark.parametrize("rejected", [CREATE, ADD])

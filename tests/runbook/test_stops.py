@@ -20,6 +20,7 @@ from tests.support.builder import nodes
 from tests.support.clusters import ONE_ROLE
 from tests.support.disturbances import disturbed_scenarios
 from tests.support.disturbed_checks import CLUSTER, EDIT, LOOKUP, SECOND, disturbed
+from tests.support.runs import run_once
 
 MOVE = "somebody moves G"
 STOP, START = "Stop-ClusterResource R\n", "Start-ClusterResource R\n"
@@ -76,7 +77,7 @@ def test_a_dependent_resource_is_offline_until_something_starts_it() -> None:
 
 
 def test_states_that_differ_in_what_is_left_are_not_merged() -> None:
-    verdict = failsim.run(accepting_rejections(failsim.runbook("a.ps1", CLUSTER, text=STOP)))
+    verdict = run_once(accepting_rejections(failsim.runbook("a.ps1", CLUSTER, text=STOP)))
     other = verdict.monitor.copy()
     other.temporary = ()
     assert verdict.passed

@@ -9,6 +9,7 @@ import pytest
 import failsim
 from failsim.driver.execution.scripting import scripts
 from failsim.history.questions import QuestionKind
+from tests.support.runs import run_once
 from tests.support.service_checks import CLUSTER, EDIT, SERVICE, check
 
 EVERYWHERE = r"Invoke-Command A, B { Set-ItemProperty HKLM:\SOFTWARE\Other Level 2 }"
@@ -108,7 +109,7 @@ UNTIL_ONLINE = "while ((Get-ClusterGroup Role).State -ne 'Online') { Start-Sleep
     ],
 )
 def test_check_finds_a_race_that_one_run_wins(lines: tuple[str, ...], passed: bool) -> None:
-    assert failsim.run(failsim.runbook("change.ps1", CLUSTER, text="\n".join(lines))).passed
+    assert run_once(failsim.runbook("change.ps1", CLUSTER, text="\n".join(lines))).passed
     assert check(*lines).passed is passed
     assert check(*lines, check=True).passed is passed
 

@@ -4,6 +4,7 @@ import pytest
 
 import failsim
 from failsim.scenario.loader import load, loads, loads_variants
+from tests.support.runs import run_once
 
 CLUSTER = "cluster: {release: 2022, nodes: [N1, N2], %s}\n"
 RESOURCE = CLUSTER % "groups: {G: {resources: {R: {%s}}}}"
@@ -121,7 +122,7 @@ def test_survive_has_the_warning():
 
 @pytest.mark.parametrize(("accepted", "count"), [("ambiguous-input", 0), ("[rejected]", 1)])
 def test_a_warning_can_be_accepted(accepted, count):
-    assert len(failsim.run(loads(WAIT % "5s, 10s" + f"\naccept_warnings: {accepted}")).all_warnings) == count
+    assert len(run_once(loads(WAIT % "5s, 10s" + f"\naccept_warnings: {accepted}")).all_warnings) == count
 
 
 @pytest.mark.parametrize(("more", "count"), [("", 1), (" /s N2", 0), (", on: N1", 0)])

@@ -8,6 +8,7 @@ import failsim
 from failsim import ScenarioError, loads
 from failsim.scenario.starter import Starter, starter_text
 from failsim.scripts.runbook.infer import infer_guess
+from tests.support.runs import run_once
 
 ENTRY = "version: 2019, availability_group: Sales, listener: SALESLSN"
 NODES = ("SQL01", "SQL02", "SQL03")
@@ -39,7 +40,7 @@ def outcome(
     script: str, file: str = "change.ps1", entry: str = ENTRY
 ) -> tuple[bool | None, set[tuple[str | None, str]]]:
     """Whether the script passes, and the node and fate of each write."""
-    result = failsim.run(failsim.runbook(file, cluster(entry), text=script))
+    result = run_once(failsim.runbook(file, cluster(entry), text=script))
     return result.passed, {(write.node, str(write.fate)) for write in result.writes}
 
 
@@ -175,7 +176,7 @@ def drill(steps: str, *, automatic: bool, role: str = "{}"):
     """The availability of the group, and its primary replica at the end."""
     entry = f"{ENTRY}, automatic_failover: {automatic}".replace("True", "true").replace("False", "false")
     text = f"cluster: {{nodes: [{', '.join(NODES)}], sql_server: {{{entry}}}, groups: {{Sales: {role}}}}}\n"
-    result = failsim.run(loads(f"{text}steps: [{steps}]\nuntil: 20min"))
+    result = run_once(loads(f"{text}steps: [{steps}]\nuntil: 20min"))
     return result.availability.roles["Sales"], result.resources["Sales"]["node"]
 
 
@@ -221,7 +222,7 @@ def test_a_replica_whose_engine_is_stopped_cannot_become_the_primary() -> None:
 
 
 def test_a_procedure_ends_with_a_manual_failover() -> None:
-    result = failsim.run(failsim.runbook("change.ps1", cluster(), text=f"$n = 'SALESLSN'; {LOGS}"))
+    result = run_once(failsim.runbook("change.ps1", cluster(), text=f"$n = 'SALESLSN'; {LOGS}"))
     assert result.resources["Sales"] == {"state": "Online", "node": "SQL02"}
 
 
@@ -250,7 +251,7 @@ steps: [{steps}, {{at: 5min, fault: crash, node: A}}]
 expect: {{roles: {{Sales: {{online: true}}}}}}
 until: 10min
 """)
-    result = failsim.run(scenario)
+    result = run_once(scenario)
     assert result.passed is is_online
 
 

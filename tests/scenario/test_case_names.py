@@ -3,6 +3,7 @@
 import pytest
 
 import failsim
+from tests.support.runs import run_once
 
 CLUSTER = "cluster: {release: 2022, nodes: [A, B], groups: {App: {resources: {Svc: {type: Generic Service}}}}}"
 
@@ -36,7 +37,7 @@ steps:
 """
 
 
-@pytest.mark.parametrize("function", [failsim.run, failsim.check])
+@pytest.mark.parametrize("function", [run_once, failsim.check])
 @pytest.mark.parametrize(
     ("entries", "hint"),
     [

@@ -8,6 +8,7 @@ import failsim
 from failsim.api import as_scenario
 from failsim.files.overwrite_guard import OverwriteError, check_output, protecting
 from failsim.registry import KeyPath, Value
+from tests.support.runs import run_once
 
 COLLECTED = Path(__file__).parents[2] / "scenarios" / "made-up-cluster"
 CLUSTER = r"""cluster:
@@ -62,8 +63,8 @@ def test_the_scenario_adds_registry_data_and_matrix_values():
 
 
 def test_exports_need_no_cluster_file():
-    token = failsim.run(failsim.loads(SCENARIO.read_text(), folder="tests")).replay
-    shrunk = failsim.shrink(failsim.run(SCENARIO).replay).text
+    token = run_once(failsim.loads(SCENARIO.read_text(), folder="tests")).replay
+    shrunk = failsim.shrink(run_once(SCENARIO).replay).text
     exported = failsim.Simulation({"cluster": "cluster.yaml"}).to_yaml()
     CLUSTER_FILE.unlink()
     assert not failsim.replay(token).diverged
@@ -200,7 +201,7 @@ def test_an_override_changes_the_digest_and_survives_shrinking():
     assert override("starts_at: '01:00'").sha256 != override("starts_at: '02:00'").sha256
     CLUSTER_FILE.write_text(CLUSTER)
     SCENARIO.write_text("cluster: {file: ../cluster.yaml, release: 2019}\n" + LOST_EDIT)
-    shrunk = failsim.shrink(failsim.run(SCENARIO).replay).text
+    shrunk = failsim.shrink(run_once(SCENARIO).replay).text
     CLUSTER_FILE.unlink()
     assert failsim.loads(shrunk).cluster.release == "2019"
 
@@ -369,6 +370,6 @@ def test_null_can_remove_what_another_override_replaces_anyway(settings, with_nu
 )
 def test_a_property_about_votes_is_ignored_without_votes(name, value, is_ignored):
     cluster = {"release": 2022, "nodes": ["N1", "N2"], "quorum": "DiskOnly", "properties": {name: value}}
-    run = failsim.run({"cluster": cluster | {"roles": {"Shop": {"resources": {"Web": {}}}}}, "steps": [{"wait": "1s"}]})
+    run = run_once({"cluster": cluster | {"roles": {"Shop": {"resources": {"Web": {}}}}}, "steps": [{"wait": "1s"}]})
     ignored = [note.key for note in run.all_warnings if note.code == "ignored-setting"]
     assert ignored == ([f"properties.{name}"] if is_ignored else [])

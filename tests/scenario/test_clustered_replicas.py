@@ -8,6 +8,7 @@ import pytest
 import failsim
 from failsim.playground.own_frames import add_equipment
 from failsim.report.picture import tell
+from tests.support.runs import run_once
 
 MAIN, FAR = "SQL Server (MAIN)", "SQL Server (FAR)"
 THREE = {"MAIN": {}, "FAR": {}, "N5": {}}
@@ -39,12 +40,12 @@ def fail_over(server, at="10min", force=""):
 
 
 def find_end(document):
-    result = failsim.run(document)
+    result = run_once(document)
     return result.resources["AG"]["node"] if result.availability.roles["AG"].online else None
 
 
 def list_warnings(document):
-    return [note.message for note in failsim.run(document).all_warnings]
+    return [note.message for note in run_once(document).all_warnings]
 
 
 @pytest.mark.parametrize(
@@ -59,7 +60,7 @@ def list_warnings(document):
     ],
 )
 def test_the_group_follows_its_instance(step, node):
-    result = failsim.run(build(step))
+    result = run_once(build(step))
     (own,), (of_instance,) = (result.availability.roles[role].outages for role in ("AG", MAIN))
     assert (result.resources["AG"]["node"], own.end - own.start > 90_000_000) == (node, True)
     assert own.start <= of_instance.start <= of_instance.end <= own.end
@@ -67,7 +68,7 @@ def test_the_group_follows_its_instance(step, node):
 
 
 def test_the_group_is_down_as_soon_as_its_instance_loses_its_disk():
-    (outage,) = failsim.run(build(LOST_STORAGE)).availability.roles["AG"].outages
+    (outage,) = run_once(build(LOST_STORAGE)).availability.roles["AG"].outages
     assert (outage.start, outage.end) == (1_000_000, None)
 
 
@@ -77,7 +78,7 @@ def test_the_group_survives_a_crash_in_every_timing():
 
 def test_a_secondary_instance_fails_over_without_downtime_and_can_then_take_the_group():
     crash = CRASH | {"node": "N3"}
-    assert not failsim.run(build(crash)).availability.roles["AG"].outages
+    assert not run_once(build(crash)).availability.roles["AG"].outages
     assert find_end(build(crash, fail_over("SQLFAR\\FAR"))) == "N4"
 
 
@@ -93,7 +94,7 @@ def test_only_a_command_reaches_another_replica(commit, force, end):
 
 def test_the_group_follows_its_new_primary_and_not_its_old_one():
     later = fail_over("SQLFAR\\FAR", at="1s"), CRASH | {"at": "2min"}
-    assert len(failsim.run(build(*later)).availability.roles["AG"].outages) == 1
+    assert len(run_once(build(*later)).availability.roles["AG"].outages) == 1
     assert find_end(build(*later, CRASH | {"at": "5min", "node": "N3"})) == "N4"
 
 
@@ -134,7 +135,7 @@ def test_the_primary_can_be_named_in_any_way(name):
 )
 def test_an_impossible_replica_is_an_error(keys, error):
     with pytest.raises(failsim.ScenarioError, match=error):
-        failsim.run(build(CRASH, **keys))
+        run_once(build(CRASH, **keys))
 
 
 def test_naming_the_nodes_of_an_instance_gets_a_warning():
@@ -153,7 +154,7 @@ def test_naming_the_nodes_of_an_instance_gets_a_warning():
     ],
 )
 def test_the_group_has_the_cause_of_its_instance_and_not_a_later_command(step, start):
-    (outage,) = failsim.run(build(step, {"at": "15min", "do": "Get-ClusterNode"})).availability.roles["AG"].outages
+    (outage,) = run_once(build(step, {"at": "15min", "do": "Get-ClusterNode"})).availability.roles["AG"].outages
     assert outage.reason.startswith(start)
 
 
@@ -165,25 +166,23 @@ def test_an_instance_starts_on_its_first_possible_owner():
 
 def test_a_standalone_service_does_not_stop_a_clustered_primary():
     stop = {"do": "Stop-Service MSSQLSERVER -Force", "on": "N1"}
-    assert not failsim.run(build(stop, replicas={"MAIN": {}, "N5": {}})).availability.roles["AG"].outages
+    assert not run_once(build(stop, replicas={"MAIN": {}, "N5": {}})).availability.roles["AG"].outages
 
 
 def test_an_operator_resumes_only_running_replicas():
     operator = {"responds_in": "30s", "may_force": ["failover"]}
     document = build(LOST_STORAGE, replicas={"MAIN": {}, "FAR": {"commit": "asynchronous"}}, operator=operator)
-    assert not any(getattr(event, "text", "").startswith("Resume") for event in failsim.run(document).history)
+    assert not any(getattr(event, "text", "").startswith("Resume") for event in run_once(document).history)
 
 
 def test_only_a_node_that_can_host_a_replica_is_drawn_with_one():
-    picture = add_equipment(
-        tell(failsim.run(build(CRASH)))[-1].picture, failsim.loads(json.dumps(build(CRASH))).cluster
-    )
+    picture = add_equipment(tell(run_once(build(CRASH)))[-1].picture, failsim.loads(json.dumps(build(CRASH))).cluster)
     assert [each.node for each in picture.replicas] == ["N1", "N2", "N3", "N4"]
 
 
 def run_script(text):
     """Return the verdict, and the nodes that the warnings name as lacking a change."""
-    result = failsim.run(build({"script": text}, replicas=THREE, expect={"changes": "survive"}))
+    result = run_once(build({"script": text}, replicas=THREE, expect={"changes": "survive"}))
     return result.passed, [
         found[1] for note in result.all_warnings if (found := re.search("does not run on (.*), so", note.message))
     ]
@@ -217,11 +216,11 @@ def test_statements_reach_a_clustered_replica():
     move = alter("5min", "SQLFAR\\FAR", "FAILOVER")
     assert find_end(build(move)) == "N3"
     assert find_end(build(modify("AVAILABILITY_MODE = ASYNCHRONOUS_COMMIT"), move)) == "N1"
-    assert not failsim.run(build(modify("FAILOVER_MODE = AUTOMATIC"), expect={"changes": "survive"})).passed
+    assert not run_once(build(modify("FAILOVER_MODE = AUTOMATIC"), expect={"changes": "survive"})).passed
 
 
 def test_a_node_without_a_replica_is_not_blamed_on_the_possible_owners():
-    (outage,) = failsim.run(build(CRASH, main=("N1",))).availability.roles["AG"].outages
+    (outage,) = run_once(build(CRASH, main=("N1",))).availability.roles["AG"].outages
     assert ("N2 runs no replica" in outage.reason, "possible owner of AG" in outage.reason) == (True, False)
 
 
@@ -239,7 +238,7 @@ def test_a_lost_replica_does_not_block_another_group_of_its_instance():
     document = build(CRASH, move, replicas={"MAIN": {}, "N2": {}})
     other = {"version": 2022, "availability_group": "B", "replicas": {"FAR": {}, "MAIN": {}}, "owner": "FAR"}
     document["cluster"]["sql_server"].append(other)
-    assert failsim.run(document).resources["B"]["node"] == "N2"
+    assert run_once(document).resources["B"]["node"] == "N2"
 
 
 @pytest.mark.parametrize(("servers", "lacking"), [("'SQLX\\X'", []), ("'SQLX\\X', 'SQLFAR\\FAR'", ["N1, N2"])])

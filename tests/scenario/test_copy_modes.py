@@ -3,6 +3,7 @@
 import pytest
 
 import failsim
+from tests.support.runs import run_once
 
 MIXED = {"West": "synchronous", "Far": "asynchronous"}
 
@@ -19,7 +20,7 @@ def build(*steps, replication=MIXED, **settings):
 
 
 def find_end(*steps, **settings):
-    result = failsim.run(build(*steps, **settings))
+    result = run_once(build(*steps, **settings))
     return result.resources["Svc"]["node"] if result.availability.roles["App"].online else None
 
 
@@ -52,25 +53,25 @@ def test_after_a_move_to_the_far_site_the_others_need_a_command():
 
 def test_the_far_site_keeps_serving_when_stale_copies_return():
     lost = (lose_copy(site, "2min", **{"for": "5min"}) for site in ("East", "West"))
-    result = failsim.run(build(move("F", "1s"), *lost))
+    result = run_once(build(move("F", "1s"), *lost))
     assert len(result.availability.roles["App"].outages) == 1
 
 
 @pytest.mark.parametrize("mode", ["synchronous", "asynchronous"])
 def test_one_mode_for_each_copy_means_the_same_as_one_for_all(mode):
-    each, single = (failsim.run(build(lose("East"), replication=form)) for form in (dict.fromkeys(MIXED, mode), mode))
+    each, single = (run_once(build(lose("East"), replication=form)) for form in (dict.fromkeys(MIXED, mode), mode))
     assert each.history[1:] == single.history[1:]
 
 
 def test_each_copy_needs_a_mode():
     with pytest.raises(failsim.ScenarioError, match="the copy in Far has no mode"):
-        failsim.run(build(lose("East"), replication={"West": "synchronous"}))
+        run_once(build(lose("East"), replication={"West": "synchronous"}))
 
 
 def test_a_synchronous_copy_in_a_site_without_votes_gets_a_warning():
     def warns(replication):
         document = build(lose("East"), replication=replication, node_properties={"F": {"NodeWeight": 0}})
-        return any("give each copy its mode" in note.text for note in failsim.run(document).all_warnings)
+        return any("give each copy its mode" in note.text for note in run_once(document).all_warnings)
 
     assert (warns("synchronous"), warns(MIXED), warns(dict.fromkeys(MIXED, "synchronous"))) == (True, False, False)
 
@@ -80,10 +81,10 @@ def test_another_role_in_the_far_site_does_not_make_a_stale_copy_current():
     document = build(away, lose_copy("West", "2min", **{"for": "5min"}), lose("East", "4min"))
     document["cluster"]["storage"]["SAN"]["holds"].append("Logs")
     document["cluster"]["roles"]["Other"] = {"service": "Second", "disks": ["Logs"]}
-    roles = failsim.run(document).availability.roles
+    roles = run_once(document).availability.roles
     assert (roles["App"].online, roles["Other"].online, len(roles["Other"].outages)) == (False, True, 1)
 
 
 def test_the_warning_proposes_asynchronous_replication_for_the_site_without_votes():
     document = build(lose("East"), replication="synchronous", node_properties={"W": {"NodeWeight": 0}})
-    assert any("{West: asynchronous, Far: synchronous}" in note.text for note in failsim.run(document).all_warnings)
+    assert any("{West: asynchronous, Far: synchronous}" in note.text for note in run_once(document).all_warnings)

@@ -3,6 +3,7 @@
 import pytest
 
 import failsim
+from tests.support.runs import run_once
 
 DTC = {"Disk D:": {"type": "Physical Disk"}, "DTC": {"depends_on": ["Disk D:"]}}
 
@@ -18,7 +19,7 @@ def document(*instances, **groups):
 
 
 def list_warnings(*instances, **groups):
-    return [note.text for note in failsim.run(document(*instances, **groups)).all_warnings]
+    return [note.text for note in run_once(document(*instances, **groups)).all_warnings]
 
 
 @pytest.mark.parametrize(
@@ -65,5 +66,5 @@ def test_the_limit_on_automatic_replicas_applies_to_each_group_of_an_instance():
     groups = [
         {"version": 2014, "availability_group": name, "automatic_failover": name == "CRM"} for name in ("CRM", "HR")
     ]
-    run = failsim.run(document(*groups) | {"steps": []})
+    run = run_once(document(*groups) | {"steps": []})
     assert ["at most 2 automatic replicas in CRM" in note.text for note in run.all_warnings] == [True]

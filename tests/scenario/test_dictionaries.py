@@ -7,6 +7,7 @@ from typing import Any
 import pytest
 
 import failsim
+from tests.support.runs import run_once
 
 CLUSTER = {"release": 2022, "nodes": ("A", "B", "C"), "groups": {"Role": {"resources": {"App": None}}}}
 EDIT = {"at": "1s", "on": "A", "do": r"reg add HKLM\SOFTWARE\App /v Port /d 1 /f", "as": "edit"}
@@ -14,7 +15,7 @@ SCENARIO = {"cluster": CLUSTER, "steps": [EDIT, {"at": "10s", "fault": "crash", 
 
 
 def test_a_dictionary_runs_and_replays() -> None:
-    run = failsim.run(SCENARIO)
+    run = run_once(SCENARIO)
     for again in (failsim.replay(run.replay), failsim.replay(run.replay, SCENARIO)):
         assert (again.diverged, again.history) == (None, run.history)
     assert list(failsim.check(SCENARIO).writes) == list(failsim.sweep(SCENARIO, seeds=2).writes) == ["edit"]
@@ -34,12 +35,12 @@ def test_a_dictionary_runs_and_replays() -> None:
 )
 def test_an_error_names_the_key(document: dict[str, Any], message: str) -> None:
     with pytest.raises(failsim.ScenarioError) as raised:
-        failsim.run(document)
+        run_once(document)
     assert str(raised.value).startswith(message)
 
 
 def test_writes_are_read_like_a_dictionary() -> None:
-    writes = failsim.run(SCENARIO).writes
+    writes = run_once(SCENARIO).writes
     assert writes.keys() == ("edit",)
     assert [(label, group.fate) for label, group in writes.items()] == [("edit", writes.get("edit").fate)]
     assert (writes.get("other"), writes.get(99, 0)) == (None, 0)
@@ -47,8 +48,8 @@ def test_writes_are_read_like_a_dictionary() -> None:
 
 
 def test_a_moment_has_node_states_and_votes() -> None:
-    run = failsim.run(SCENARIO)
+    run = run_once(SCENARIO)
     before, after = run.at("5s"), run.at("60s")
     assert (before.nodes["C"], before.votes) == ("Up", {"A": 1, "B": 1, "C": 1})
     assert (after.nodes["C"], after.votes) == ("Down", {"A": 0, "B": 1, "C": 0})
-    assert failsim.run(SCENARIO, profile="nt4").at(0).votes == {"A": 0, "B": 0, "C": 0, "witness": 1}
+    assert run_once(SCENARIO, profile="nt4").at(0).votes == {"A": 0, "B": 0, "C": 0, "witness": 1}

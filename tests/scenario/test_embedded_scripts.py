@@ -11,6 +11,7 @@ from tests.library import ROOT
 from tests.runbook.procedures import PROCEDURES
 from tests.support.clean_python import python
 from tests.support.clusters import ORDERS
+from tests.support.runs import run_once
 
 KEY = r"HKLM:\SOFTWARE\Contoso\Orders"
 EDIT = f"Set-ItemProperty {KEY} Port 8080"
@@ -61,7 +62,7 @@ def test_the_result_does_not_depend_on_the_setting(lines, passed, cases):
     ids=["condition", "outcome", "list", "poll", "start", "unlisted key"],
 )
 def test_an_open_question_is_inconclusive_and_names_the_setting(lines):
-    verdict = failsim.run(embed(*lines))
+    verdict = run_once(embed(*lines))
     assert verdict.passed is None
     assert any("cases: all" in each.remedy and each.location.line for each in verdict.unresolved)
 
@@ -83,12 +84,12 @@ BATCH_RESTART = "cluster group Orders /off\ncluster group Orders /on"
 )
 def test_a_rollback_after_a_failed_start_is_found_wherever_it_is_written(shell, scripts):
     steps = [{"at": f"{at}min", "on": "NODE1", "shell": shell, "script": text} for at, text in enumerate(scripts, 1)]
-    verdict = failsim.run(embed() | {"steps": steps})
+    verdict = run_once(embed() | {"steps": steps})
     assert verdict.passed is None
     assert any("cases: all" in each.remedy for each in verdict.unresolved)
 
 
-@pytest.mark.parametrize("call", [failsim.run, failsim.check])
+@pytest.mark.parametrize("call", [run_once, failsim.check])
 @pytest.mark.parametrize(
     ("first", "passed"),
     [
@@ -113,7 +114,7 @@ def test_cases_keep_the_crash_that_a_scenario_states():
     scenario = embed(EDIT, expect={"resources": {"Orders": {"node": "NODE1"}}}, cases="all")
     scenario["steps"].append({"at": "1min", "fault": "crash", "node": "NODE2"})
     scenario["cluster"] = scenario["cluster"] | {"nodes": ["NODE1", "NODE2", "NODE3"]}
-    assert failsim.run(scenario).passed is True
+    assert run_once(scenario).passed is True
 
 
 def test_an_assumed_delay_does_not_run_into_the_stated_end():
@@ -134,7 +135,7 @@ def test_an_assumed_delay_does_not_run_into_the_stated_end():
 )
 def test_strict_mode_rejects_what_powershell_rejects(version, read, throws):
     lines = f"Set-StrictMode -Version {version}", f"try {{ $a = {read}; {EDIT}1 }} catch {{ {EDIT}2 }}"
-    registry = failsim.run(embed(*lines)).to_json()["registry"]["NODE1"]
+    registry = run_once(embed(*lines)).to_json()["registry"]["NODE1"]
     assert registry[KEY.replace(":", "")]["Port"] == (80802 if throws else 80801)
 
 
@@ -182,7 +183,7 @@ def test_an_embedded_script_has_the_fates_of_runbook(script, tmp_path):
     ],
 )
 def test_a_real_error_reaches_its_handler_although_other_failures_are_not_searched(change):
-    verdict = failsim.run(embed(f"try {{ {change} }}", f"catch {{ {EDIT} }}"))
+    verdict = run_once(embed(f"try {{ {change} }}", f"catch {{ {EDIT} }}"))
     assert verdict.to_json()["registry"]["NODE1"][KEY.replace(":", "")] == {"Port": 8080}
 
 
@@ -192,7 +193,7 @@ def test_a_write_in_a_catch_block_of_tsql_names_the_setting():
     write = f"EXEC xp_instance_regwrite 'HKEY_LOCAL_MACHINE', '{key}', 'A', REG_DWORD, 1"
     script = f"BEGIN TRY\nDELETE FROM t\nEND TRY BEGIN CATCH\n{write}\nEND CATCH"
     steps = json.dumps([{"at": "10s", "on": "SQL01", "shell": "tsql", "script": script}])
-    verdict = failsim.run(failsim.loads(f"{cluster}steps: {steps}\nexpect: {{changes: survive}}\n"))
+    verdict = run_once(failsim.loads(f"{cluster}steps: {steps}\nexpect: {{changes: survive}}\n"))
     assert [each.location.line for each in verdict.unresolved if "cases: all" in each.remedy] == [4]
 
 
@@ -200,4 +201,4 @@ def test_a_counter_of_a_skipped_loop_is_unknown():
     lines = "set N=0", r"for %%f in (D:\*.err) do set /a N+=1", "if %N% GTR 5 cluster res Orders /offline /wait"
     scenario = embed(*lines, expect={"anomalies": []})
     scenario["steps"][0]["shell"] = "cmd"
-    assert [each.location.line for each in failsim.run(scenario).unresolved] == [3]
+    assert [each.location.line for each in run_once(scenario).unresolved] == [3]

@@ -5,8 +5,8 @@ from itertools import permutations, product
 
 import pytest
 
-import failsim
 from failsim.scenario.loader import load, load_variants, loads
+from tests.support.runs import run_once
 
 KEY = r"HKLM\SOFTWARE\App"
 SERVICE = {"App": {"service": "Svc", "checkpoints": [r"SOFTWARE\App"]}}
@@ -53,7 +53,7 @@ def test_the_order_of_registry_keys_does_not_matter():
 
 def test_expectations_of_one_key_in_two_spellings_both_apply():
     def passes(keys):
-        return failsim.run(loads(text(expect={"registry": {"A": keys}}))).passed
+        return run_once(loads(text(expect={"registry": {"A": keys}}))).passed
 
     for one, two in product([None, {}, {"Port": 80}, {"Port": None}, {"Other": None}], repeat=2):
         assert passes({KEY: one, KEY.lower(): two}) is (passes({KEY: one}) and passes({KEY: two}))
@@ -63,7 +63,7 @@ def test_expectations_of_one_key_in_two_spellings_both_apply():
 def test_the_text_of_a_label_does_not_matter(label):
     steps = [{"do": f"reg add {KEY} /v Mode /d old /f"}, {"do": f"reg add {KEY} /v Mode /d new /f", "as": label}]
     expect = {"changes": "survive", "writes": {label: "kept"}}
-    assert failsim.run(loads(text(steps=steps, expect=expect))).passed is True
+    assert run_once(loads(text(steps=steps, expect=expect))).passed is True
 
 
 @pytest.mark.parametrize("start", ["cluster: cluster.yaml\n", text(matrix={"policy": ["overwrite"]})])

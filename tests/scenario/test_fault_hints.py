@@ -5,9 +5,9 @@ from pathlib import Path
 
 import pytest
 
-import failsim
 from failsim.scenario.loader import loads
 from failsim.syntax.yaml_document import ScenarioError
+from tests.support.runs import run_once
 from tests.support.yaml_data import parse_to_data
 
 PAGE = Path(__file__).parents[2] / "sim/docs/reference/faults.md"
@@ -38,7 +38,7 @@ def get_hint(step):
 
 @pytest.mark.parametrize("words", ROWS | OTHER_OUTCOMES)
 def test_a_row_has_its_effect(words):
-    result = failsim.run(loads(f"{CLUSTER}steps: [{ROWS[words]}]\nexpect: {{{OTHER_OUTCOMES.get(words, FAILOVER)}}}"))
+    result = run_once(loads(f"{CLUSTER}steps: [{ROWS[words]}]\nexpect: {{{OTHER_OUTCOMES.get(words, FAILOVER)}}}"))
     assert (result.passed, result.all_warnings) == (True, ())
 
 

@@ -8,6 +8,7 @@ from failsim.cli import main
 from failsim.scenario.suite.records import list_losses
 from failsim.scenario.suite.table import Table
 from tests.scenario.records import list_records
+from tests.support.runs import run_once
 
 CLUSTER = r"""cluster:
   release: 2022
@@ -47,7 +48,7 @@ def load(tmp_path):
 
 def test_each_role_gets_its_own_steps_and_limit(load):
     tests = load(table=HEADER + "Shop,test,move,1s\n")
-    assert {name: (each.title, len(each.steps), failsim.run(each).passed) for name, each in tests.items()} == {
+    assert {name: (each.title, len(each.steps), run_once(each).passed) for name, each in tests.items()} == {
         "shop": ("Shop moves", 3, False),
         "bob-s-eu": ("Bob's [EU] moves", 2, True),
     }
@@ -55,7 +56,7 @@ def test_each_role_gets_its_own_steps_and_limit(load):
 
 def test_one_test_can_be_selected_and_replayed(load):
     (test,) = load(name="move.yaml::shop").values()
-    assert failsim.replay(failsim.run(test).replay).history == failsim.run(test).history
+    assert failsim.replay(run_once(test).replay).history == run_once(test).history
 
 
 def test_a_matrix_multiplies_the_tests(load):
@@ -83,14 +84,14 @@ def test_the_next_step_restores_only_what_has_changed(load, tmp_path, recorded, 
     text = MOVE.partition("steps:")[0] + "steps: [{fault: fail, resource: <service>}]\n" + MOVE.splitlines()[-1]
     load(text, f"{HEADER}Shop,test,move,9s\nShop,policy,RestartDelay of Web,{recorded}\n")
     (tmp_path / "cluster.yaml").write_text(CLUSTER.replace("Web: {", "Web: {RestartDelay: 9000, "), encoding="utf-8")
-    result = failsim.run(f"{tmp_path}/move.yaml::shop")
+    result = run_once(f"{tmp_path}/move.yaml::shop")
     assert (result.passed, result.diagnosis.fixes) == (False, (f"change {advice}",) if advice else ())
 
 
 def test_a_listed_test_that_no_longer_fits_fails(load):
     assert load(MOVE + "only_if: four-owners\n") == {}
     (test,) = load(MOVE + "only_if: four-owners\n", HEADER + "Shop,test,move,1min\n").values()
-    assert "needs 4 possible owners" in failsim.run(test).reasons[0]
+    assert "needs 4 possible owners" in run_once(test).reasons[0]
 
 
 @pytest.mark.parametrize(
@@ -156,11 +157,11 @@ def test_a_dependency_that_changes_from_or_to_and_says_so():
 
 def test_the_title_of_a_test_that_no_longer_applies_claims_no_result(load):
     test = load(MOVE + "only_if: key\n", HEADER + "Bob's [EU],test,move,1s\n")["bob-s-eu"]
-    assert (test.title, failsim.run(test).passed) == ("Prerequisites of the test 'move' for Bob's [EU]", False)
+    assert (test.title, run_once(test).passed) == ("Prerequisites of the test 'move' for Bob's [EU]", False)
 
 
 def test_a_run_can_take_the_longest_times():
     text = CLUSTER + "  timing: {resource_online: {between: [1s, 9s]}}\nsteps: [do: Move-ClusterGroup Shop -Node N2]\n"
-    shortest, longest = (failsim.run(failsim.loads(text + more)) for more in ("", "durations: longest\n"))
+    shortest, longest = (run_once(failsim.loads(text + more)) for more in ("", "durations: longest\n"))
     assert longest.availability.roles["Shop"].downtime - shortest.availability.roles["Shop"].downtime == 16_000_000
     assert failsim.replay(longest.replay).history == longest.history

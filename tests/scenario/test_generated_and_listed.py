@@ -5,6 +5,7 @@ import pytest
 import failsim
 from failsim.design.candidates import list_candidates
 from failsim.design.model import Design
+from tests.support.runs import run_once
 from tests.support.yaml_data import parse_to_data
 
 SQL = "sql_server: {version: 2019, network_name: VS, role: R, owner: A}"
@@ -139,4 +140,4 @@ def test_a_dependency_that_is_only_assumed_can_be_added():
     cluster = {"release": 2022, "nodes": ["A", "B"], "sql_server": {"version": 2022, "network_name": "SQLV"}}
     cluster["groups"] = {"SQL Server (MSSQLSERVER)": {"resources": {"Log Disk": {"type": "Physical Disk"}}}}
     steps = [{"do": "Add-ClusterResourceDependency -Resource 'SQL Server' -Provider 'Log Disk'"}]
-    assert failsim.run({"cluster": cluster, "steps": steps, "expect": {"changes": "survive"}}).passed
+    assert run_once({"cluster": cluster, "steps": steps, "expect": {"changes": "survive"}}).passed

@@ -3,10 +3,10 @@
 import pytest
 from jsonschema import Draft202012Validator
 
-import failsim
 from failsim.scenario.editor_schema import schema
 from failsim.scenario.loader import load_dictionary, loads
 from failsim.syntax.yaml_document import ScenarioError
+from tests.support.runs import run_once
 
 CLUSTER = "cluster: {release: 2022, nodes: [A, B], roles: {Shop: {service: Till}}}\n"
 STOP = "Stop-ClusterGroup Shop"
@@ -40,7 +40,7 @@ def test_the_quoted_form_of_a_command_with_a_colon_loads():
 
 
 def test_move_is_not_silently_taken_for_the_command_of_cmd():
-    (warning,) = failsim.run(loads(f"{CLUSTER}steps: [move Shop]")).all_warnings
+    (warning,) = run_once(loads(f"{CLUSTER}steps: [move Shop]")).all_warnings
     assert "'move' only moves files; to move a role, use Move-ClusterGroup" in warning.text
 
 

@@ -6,6 +6,7 @@ import re
 import pytest
 
 import failsim
+from tests.support.runs import run_once
 
 POLICY = r"HKLM\SOFTWARE\Policies\Microsoft\Windows\System"
 
@@ -22,7 +23,7 @@ def step(**action):
 
 def results(given):
     loaded = scenario(**given)
-    return failsim.run(loaded), failsim.check(loaded), failsim.sweep(loaded, seeds=2, jobs=1)
+    return run_once(loaded), failsim.check(loaded), failsim.sweep(loaded, seeds=2, jobs=1)
 
 
 @pytest.mark.sampled(one_in=3)

@@ -7,6 +7,7 @@ import failsim
 from failsim.cli import main
 from failsim.gate.starter_suite import read_templates
 from failsim.history.notes import UNMEASURED_DURATION
+from tests.support.runs import run_once
 
 CLUSTER = "cluster: {release: 2022, nodes: [A, B, C], groups: {Shop: {resources: {Web: {}}}}}\n"
 CRASH = "cluster: cluster.yaml\nsteps: [{fault: crash, node: A}]\nexpect: {roles: {Shop: {max_downtime: 25s}}}\n"
@@ -43,7 +44,7 @@ KINDS = {
 def test_only_an_objective_gets_the_warning(write, name):
     text, is_regression = KINDS[name]
     (scenario,) = failsim.variants(write(text))
-    result = failsim.run(scenario)
+    result = run_once(scenario)
     assert (result.passed, scenario.has_regression_limits) == (True, is_regression)
     assert [each.code for each in result.all_warnings] == ([] if is_regression else [UNMEASURED_DURATION])
 
@@ -73,7 +74,7 @@ def test_a_generated_file_has_regression_limits_even_without_the_key(write):
     ],
 )
 def test_an_objective_is_judged_at_both_ends(write, row, passed, warnings):
-    result = failsim.run(write(FROM_TABLE, row) + "::shop")
+    result = run_once(write(FROM_TABLE, row) + "::shop")
     assert (result.passed, [each.code for each in result.all_warnings]) == (passed, warnings)
 
 
@@ -96,7 +97,7 @@ def test_an_objective_that_applies_to_nothing_is_rejected(write, text, row, mess
 @pytest.mark.slow
 def test_a_shrunk_test_keeps_the_kind_of_its_limits(write):
     name = write(FROM_TABLE, "Shop,test,tight,5s", "tight.yaml")
-    assert failsim.loads(failsim.shrink(failsim.run(f"{name}::shop").replay).text).has_regression_limits
+    assert failsim.loads(failsim.shrink(run_once(f"{name}::shop").replay).text).has_regression_limits
 
 
 @pytest.mark.long
@@ -114,4 +115,4 @@ def test_an_objective_for_a_file_that_does_not_read_the_table_is_rejected(write)
         failsim.variants(write(FROM_TABLE, row))
 
     write(FROM_TABLE, row, "other.yaml")
-    assert [failsim.run(f"{name}.yaml::shop").passed for name in ("own", "other")] == [True, False]
+    assert [run_once(f"{name}.yaml::shop").passed for name in ("own", "other")] == [True, False]

@@ -4,6 +4,7 @@ import pytest
 
 import failsim
 from failsim.stored.inputs import IS_TOKEN
+from tests.support.runs import run_once
 from tests.support.two_role_checks import CLUSTER, EDIT, UNDO
 
 ADD = r"reg add HKLM\SOFTWARE\App /f /v"
@@ -19,7 +20,7 @@ def list_warnings(lines):
 
 @pytest.mark.parametrize(("argument", "name"), [("$env:COMPUTERNAME", "B"), ("'Level'", "Level")])
 def test_powershell_expands_the_arguments_of_a_remote_program(argument, name):
-    run = failsim.run(load(f"Invoke-Command B {{ {ADD} {argument} }}"))
+    run = run_once(load(f"Invoke-Command B {{ {ADD} {argument} }}"))
     assert [write.value for write in run.writes] == [name]
 
 
@@ -78,4 +79,4 @@ def test_a_further_target_is_an_error_and_in_a_token_inconclusive(line, others):
         cluster.steps({"do": [line, *others]}).load()
     with IS_TOKEN.set(True):
         scenario = cluster.steps({"do": [line, *others]}).load()
-    assert failsim.run(scenario).passed is None
+    assert run_once(scenario).passed is None

@@ -12,6 +12,7 @@ from click.testing import CliRunner, Result
 import failsim
 from failsim.cli import main
 from failsim.syntax.yaml_document import compose
+from tests.support.runs import run_once
 
 MATRIX = "{release: [2012 R2, 2022], quorum: [{model: NodeMajority, dynamic: false}, {model: NodeAndDiskMajority}]}"
 TEXT = f"""\
@@ -41,7 +42,7 @@ def call(line: str) -> Result:
 
 @pytest.mark.parametrize("source", [{"path": "my.yaml"}, {"text": TEXT}, {"path": compose(TEXT.encode(), "").data()}])
 def test_each_variant_has_its_own_name_result_and_token(source: dict[str, Any]) -> None:
-    runs = {each.variant: failsim.run(each) for each in failsim.variants(**source)}
+    runs = {each.variant: run_once(each) for each in failsim.variants(**source)}
     assert {name: run.passed for name, run in runs.items()} == PASSED
     for name, run in runs.items():
         again = failsim.replay(run.replay)
@@ -51,7 +52,7 @@ def test_each_variant_has_its_own_name_result_and_token(source: dict[str, Any]) 
 def test_a_variant_that_reads_another_file_shrinks() -> None:
     Path("a.reg").write_text("REGEDIT4\n\n[HKEY_LOCAL_MACHINE\\SOFTWARE\\A]\n", encoding="utf-8")
     Path("my.yaml").write_text(TEXT + "registry: {all: {file: a.reg}}\n", encoding="utf-8")
-    shrunk = failsim.shrink(failsim.run("my.yaml::2022-NodeMajority").replay)
+    shrunk = failsim.shrink(run_once("my.yaml::2022-NodeMajority").replay)
     assert "matrix" not in shrunk.text
     assert shrunk.verdict.passed is False
 

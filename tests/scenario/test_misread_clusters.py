@@ -3,6 +3,7 @@
 import pytest
 
 import failsim
+from tests.support.runs import run_once
 
 SITES = "sites: {East: [A], West: [B], North: [C]}"
 ADDRESSES = "address: [10.1.0.9, 10.2.0.9, 10.3.0.9]"
@@ -22,7 +23,7 @@ def list_warnings(scenario):
 
 
 def list_shown(scenario, key):
-    return [note.text for note in failsim.run(scenario).scenario_notes if note.key == key and note.brief]
+    return [note.text for note in run_once(scenario).scenario_notes if note.key == key and note.brief]
 
 
 def list_placements(scenario):

@@ -19,6 +19,7 @@ from failsim.report.page import page
 from failsim.scenario import schema
 from failsim.scenario.model import FaultKind
 from failsim.scenario.notes import IGNORED
+from tests.support.runs import run_once
 
 SHARE = {"model": "NodeAndFileShareMajority", "witness": r"\\FS\Witness"}
 CLUSTERS: dict[str, dict[str, Any]] = {
@@ -83,7 +84,7 @@ def scenario(cluster: str, key: str = "") -> dict[str, Any]:
 
 
 def happenings(document: dict[str, Any]) -> list[object]:
-    history = failsim.run(document).history
+    history = run_once(document).history
     # Event IDs shift when a fault is recorded, so compare only what happens, where and when.
     kept = (each for each in history if not isinstance(each, events.Begin | events.Fault))
     return [(type(each), each.at, each.node, getattr(each, "state", None)) for each in kept]
@@ -166,7 +167,7 @@ def test_a_share_without_a_model_has_a_warning(nodes: str, why: str) -> None:
 
 
 def test_the_page_has_the_notes() -> None:
-    assert "line 4: &#x27;timing.witness_check&#x27; is ignored" in page(failsim.run(failsim.loads(TEXT)))
+    assert "line 4: &#x27;timing.witness_check&#x27; is ignored" in page(run_once(failsim.loads(TEXT)))
 
 
 def test_notes_follow_a_profile_override() -> None:
@@ -179,8 +180,8 @@ def test_notes_follow_a_profile_override() -> None:
 def test_a_quorum_section_selects_wsfc_and_an_older_token_needs_the_profile() -> None:
     loaded = failsim.loads("cluster: {nodes: [A, B, C], quorum: {model: NodeMajority}}\n")
     assert (loaded.cluster.profile, loaded.notes) == (Profile.WSFC, ())
-    assert failsim.replay(failsim.run(loaded).replay).diverged is None
-    older = failsim.run(replace(loaded.under(Profile.NT4), generation=None)).replay
+    assert failsim.replay(run_once(loaded).replay).diverged is None
+    older = run_once(replace(loaded.under(Profile.NT4), generation=None)).replay
     assert failsim.replay(older).diverged
     assert failsim.replay(older, failsim.loads(loaded.text.replace("{nodes", "{profile: nt4, nodes"))).diverged is None
 
@@ -196,10 +197,10 @@ def test_a_quorum_section_selects_wsfc_and_an_older_token_needs_the_profile() ->
 )
 def test_an_assumption_cites_the_line_in_the_file(step: str, line: int) -> None:
     loaded = failsim.loads(f"cluster: {{release: 2022, nodes: [A, B, C]}}\nsteps:\n  - on: B\n    {step}\n")
-    for result in (failsim.run(loaded), failsim.check(loaded)):
+    for result in (run_once(loaded), failsim.check(loaded)):
         assert [each.location.line for each in result.assumptions] == [line]
 
 
 def test_isolating_a_node_says_that_it_still_serves_clients() -> None:
     document = {"cluster": {"release": 2022, "nodes": ["A", "B"]}, "steps": [{"fault": "partition", "node": "A"}]}
-    assert "still reach their clients" in json.dumps(failsim.run(document).to_json())
+    assert "still reach their clients" in json.dumps(run_once(document).to_json())

@@ -2,10 +2,10 @@
 
 import pytest
 
-import failsim
 from failsim import ScenarioError, loads
 from failsim.sql_server.instance import PRODUCT_KEY
 from failsim.stored.inputs import IS_TOKEN
+from tests.support.runs import run_once
 
 INSTANCE = "version: 2019, network_name: VS, role: R"
 GROUP = "version: 2022, availability_group: R, listener: LSN"
@@ -202,6 +202,6 @@ def test_two_availability_groups_share_an_instance():
     steps = f"steps: [{{on: B, shell: powershell, script: '{script}'}}]\n"
     scenario = loads(two_groups() + steps + "expect: {roles: {R: {node: B}, S: {node: B}}}")
     assert scenario.registry["A"].value_at(PRODUCT_KEY, "InstalledInstances").plain() == ["MSSQLSERVER"]
-    assert failsim.run(scenario).passed is True
+    assert run_once(scenario).passed is True
     with pytest.raises(ScenarioError, match="'port' differs from that of 'R'"):
         loads(two_groups("port: 1600"))

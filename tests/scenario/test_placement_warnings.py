@@ -4,6 +4,7 @@ import pytest
 
 import failsim
 from failsim.scenario.cases import with_owner
+from tests.support.runs import run_once
 
 SITES = """cluster:
   release: 2016
@@ -42,7 +43,7 @@ def test_an_and_dependency_across_subnets_gets_a_warning():
 )
 def test_an_instance_with_its_data_on_the_system_drive_gets_a_warning(root, count):
     instance = {"version": 2022, "network_name": "SQL", "disks": ["Backup"], "data_root": root}
-    run = failsim.run({"cluster": {"release": 2022, "nodes": ["N1", "N2"], "sql_server": instance}})
+    run = run_once({"cluster": {"release": 2022, "nodes": ["N1", "N2"], "sql_server": instance}})
     assert sum("on the system drive" in note.text for note in run.scenario_notes) == count
 
 

@@ -8,6 +8,7 @@ import failsim
 from failsim.cluster.profile import Profile
 from failsim.explore import shrink
 from failsim.scripts.runbook.loading.scenario_builder import as_text
+from tests.support.runs import run_once
 
 SCENARIO = r"""
 cluster:
@@ -41,5 +42,5 @@ def test_shrinking_starts_from_the_cluster_that_was_run(
 ) -> None:
     monkeypatch.setattr(shrink, "PASSES", ())  # the passes would remove the version, which this loss does not need
     scenario = failsim.loads(SCENARIO.replace("RELEASE", release)).under(profile)
-    written = failsim.loads(failsim.shrink(failsim.run(scenario).replay, write="edit").text)
+    written = failsim.loads(failsim.shrink(run_once(scenario).replay, write="edit").text)
     assert (written.cluster.profile, written.cluster.release) == (profile, expected)

@@ -12,6 +12,7 @@ from failsim.declarations.resource_types import ResourceType, find_type_name
 from failsim.declarations.settings import SETTINGS, ObjectKind
 from failsim.scenario.property_spelling import KEYS, SIMULATED
 from failsim.syntax.dependency_expression import parse_dependency_expression
+from tests.support.runs import run_once
 
 CRASH = "{fault: crash, node: A}"
 
@@ -28,7 +29,7 @@ def list_warnings(scenario):
 
 
 def list_shown(scenario):
-    return [note.key for note in failsim.run(scenario).scenario_notes if note.is_assumption and note.brief]
+    return [note.key for note in run_once(scenario).scenario_notes if note.is_assumption and note.brief]
 
 
 def error_of(**given):
@@ -189,7 +190,7 @@ def test_a_mistake_is_still_an_error(given, problem):
 def test_doubtful_input_runs_with_a_warning(given, warning):
     scenario = load(**given, steps="{fault: witness-offline, for: 2s}, {at: 5s, fault: crash, node: A}")
     assert [warning in text for text in list_warnings(scenario)] == [True]
-    assert failsim.run(scenario).passed
+    assert run_once(scenario).passed
 
 
 # --- an assumption is shown where it can matter -------------------------------------------------------------------
@@ -276,7 +277,7 @@ def test_a_vendors_type_says_how_it_is_simulated(disk, kind):
 
 def test_a_script_sees_the_vendors_type():
     test = "if ((Get-ClusterResource | ? ResourceType -eq 'Acme Mirror').Name -ne 'App') { throw 'not found' }"
-    result = failsim.run(load(resource="type: Acme Mirror", steps=f'{{script: "{test}"}}'))
+    result = run_once(load(resource="type: Acme Mirror", steps=f'{{script: "{test}"}}'))
     assert (result.passed, result.all_warnings) == (True, ())
 
 
@@ -302,7 +303,7 @@ def test_a_shared_volume_is_a_disk_that_only_the_roles_that_name_it_need():
 def test_releases(typed, release, profile):
     scenario = load(release=typed, steps=CRASH)
     assert (scenario.cluster.release, scenario.cluster.profile) == (release, profile)
-    assert failsim.run(scenario).availability.roles["G"].outages
+    assert run_once(scenario).availability.roles["G"].outages
 
 
 @pytest.mark.parametrize(("release", "model"), [(2022, "NodeAndDiskMajority"), (2003, "DiskOnly")])
@@ -348,7 +349,7 @@ def test_an_address_is_on_the_network_whose_subnet_has_it():
 def test_cluster_exe_sets_a_cluster_property_as_powershell_does():
     def outages(command):
         steps = f"{{do: '{command}'}}, {{at: 10s, fault: crash, node: A}}"
-        return failsim.run(load(steps=steps)).availability.roles["G"].downtime
+        return run_once(load(steps=steps)).availability.roles["G"].downtime
 
     changed = outages("cluster /prop SameSubnetThreshold=40:DWORD")
     assert changed == outages("(Get-Cluster).SameSubnetThreshold = 40") > outages("cluster /ver")

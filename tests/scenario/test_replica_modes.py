@@ -12,6 +12,7 @@ from failsim.cluster.transitions import initial_cluster
 from failsim.declarations.replica_modes import Failover
 from failsim.history import events
 from failsim.history.notes import list_replica_notes
+from tests.support.runs import run_once
 
 MODES = {"C": {"failover": "manual"}, "D": {"commit": "asynchronous"}}
 PLANNED, FORCED = (f"ALTER AVAILABILITY GROUP Pay {how}" for how in ("FAILOVER", "FORCE_FAILOVER_ALLOW_DATA_LOSS"))
@@ -32,7 +33,7 @@ def scenario(*steps: Step, owner: str = "A", replicas: object = MODES, **more: o
 
 
 def run(*steps: Step, **settings: Any) -> Any:
-    return failsim.run(scenario(*steps, **settings))
+    return run_once(scenario(*steps, **settings))
 
 
 def sql(node: str, text: str) -> Step:

@@ -5,6 +5,7 @@ import json
 import pytest
 
 import failsim
+from tests.support.runs import run_once
 
 
 def fail_over(parameters):
@@ -16,7 +17,7 @@ def fail_over(parameters):
         "groups": {"AG": {"resources": {"AG": {"parameters": parameters}}}},
     }
     steps, expect = [{"fault": "crash", "node": "SQL1"}], {"roles": {"AG": {"online": True}}}
-    result = failsim.run(failsim.loads(json.dumps({"cluster": cluster, "steps": steps, "expect": expect})))
+    result = run_once(failsim.loads(json.dumps({"cluster": cluster, "steps": steps, "expect": expect})))
     return result.passed, [note["text"] for note in result.to_json().get("all_warnings", ())]
 
 

@@ -4,6 +4,7 @@ import pytest
 
 import failsim
 from tests.smoke.tables import cluster, expand, scenario
+from tests.support.runs import run_once
 
 
 def load(described, **sections):
@@ -49,4 +50,4 @@ def test_a_preference_applies_to_the_later_lines(key, line, port):
     lines = [line, expand("<edit>")]
     step = {key: lines if key == "do" else "\n".join(lines)}
     expect = {"registry": {"A": {r"HKLM\SOFTWARE\App": {"Port": port}}}}
-    assert failsim.run(load(cluster(), steps=[step], expect=expect)).passed
+    assert run_once(load(cluster(), steps=[step], expect=expect)).passed

@@ -6,8 +6,8 @@ import pytest
 from hypothesis import given
 from hypothesis import strategies as st
 
-import failsim
 from failsim import ScenarioError, loads
+from tests.support.runs import run_once
 
 
 def load(roles, more=""):
@@ -158,7 +158,7 @@ def test_errors(roles, more, problem):
 def test_a_role_fails_over_to_the_address_of_the_other_subnet():
     cluster = "cluster: {release: 2022, nodes: [A, B], roles: {X: {service: S, address: [10.0.0.5, 10.1.0.5]}}}\n"
     expect = "expect: {roles: {X: {node: B, online: true}}, resources: {IP Address 10.1.0.5: {state: Online}}}"
-    assert failsim.run(loads(f"{cluster}steps: [{{fault: crash, node: A}}]\n{expect}")).passed is True
+    assert run_once(loads(f"{cluster}steps: [{{fault: crash, node: A}}]\n{expect}")).passed is True
 
 
 @pytest.mark.parametrize(("timer", "count"), [("resource_online", 1), ("resource_offline", 0)])

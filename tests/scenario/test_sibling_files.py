@@ -6,10 +6,10 @@ from pathlib import Path
 
 import pytest
 
-from failsim import run
 from failsim.registry import KeyPath, KeyTree, NameMap, Value, write_hive, write_reg
 from failsim.scenario.loader import loads
 from failsim.syntax.yaml_document import ScenarioError
+from tests.support.runs import run_once
 
 APP = KeyTree(NameMap.of([("Port", Value.dword(80))]))
 KEY = KeyPath.parse(r"SOFTWARE\Contoso\App")
@@ -99,5 +99,5 @@ def test_files_are_read_in_the_cluster_code_page(tmp_path: Path) -> None:
 def test_import_writes_to_the_actual_key_location(folder: Path, file: str, key: str, switch: str) -> None:
     """As `reg add` does: `CurrentControlSet` is a link, and `/reg:32` redirects SOFTWARE."""
     steps = f"{{at: 10s, on: NODE1, do: reg import {file}{switch}, as: port}}"
-    verdict = run(loads(scenario(f"{{all: {{'HKLM\\{key}': {{Port: 1}}}}}}", steps=steps, key=key), folder=folder))
+    verdict = run_once(loads(scenario(f"{{all: {{'HKLM\\{key}': {{Port: 1}}}}}}", steps=steps, key=key), folder=folder))
     assert [write.fate for write in verdict.writes] == ["kept"]

@@ -11,6 +11,7 @@ from failsim.explore.runs.scenario_codec import pack_scenario, unpack_scenario
 from failsim.history import events
 from failsim.scenario.model import Scenario
 from tests.explore.both_searches import differing
+from tests.support.runs import run_once
 
 SECOND = 1_000_000
 EAST = "{East: [E1, E2, witness], West: [W1, W2]}"
@@ -29,13 +30,13 @@ def scenario(*steps: str, sites: str = EAST, quorum: str = SHARE, more: str = ""
 
 
 def faults(loaded: Scenario) -> list[tuple[int, str, str | None]]:
-    history = failsim.run(loaded).history
+    history = run_once(loaded).history
     return [(each.at // SECOND, each.fault, each.node) for each in history if isinstance(each, events.Fault)]
 
 
 def host(loaded: Scenario) -> str | None:
     """Return the node on which Ledger is online at the end."""
-    states = [each for each in failsim.run(loaded).history if isinstance(each, events.ResourceState)]
+    states = [each for each in run_once(loaded).history if isinstance(each, events.ResourceState)]
     return "E1" if not states else states[-1].node if states[-1].state == "Online" else None
 
 
@@ -90,7 +91,7 @@ def test_each_repetition_finds_the_current_owner() -> None:
 @pytest.mark.parametrize("action", [f"do: '{EDIT}'", f"script: '{EDIT}'", f"do: 'if 1==2 (echo a) else {EDIT}'"])
 def test_a_command_runs_on_the_owner(action: str) -> None:
     move = "{at: 10s, do: Move-ClusterGroup Billing -Node W2}"
-    history = failsim.run(scenario(move, f"{{on: {{owner_of: Billing}}, {action}, repeat: 2, every: 2h}}")).history
+    history = run_once(scenario(move, f"{{on: {{owner_of: Billing}}, {action}, repeat: 2, every: 2h}}")).history
     assert [each.node for each in history if isinstance(each, events.Command) and each.step == 2] == ["W2", "W2"]
 
 
@@ -98,7 +99,7 @@ def test_without_a_running_owner_the_last_owner_is_used() -> None:
     loaded = scenario(
         "{at: 10s, fault: crash, site: East}", f"{{at: 60s, on: {{owner_of: Billing}}, do: '{EDIT}', as: edit}}"
     )
-    assert failsim.run(loaded).writes["edit"].fate == "rejected"
+    assert run_once(loaded).writes["edit"].fate == "rejected"
 
 
 @pytest.mark.slow
@@ -115,7 +116,7 @@ def test_check_finds_the_loss_and_its_token_replays_and_shrinks(target: str) -> 
     token = failsim.check(loaded).counterexample
     assert token is not None
     assert failsim.replay(token).passed is False
-    assert failsim.run(failsim.shrink(token).scenario).passed is False
+    assert run_once(failsim.shrink(token).scenario).passed is False
 
 
 @pytest.mark.long
@@ -142,7 +143,7 @@ def test_a_pinned_run_keeps_the_duration_of_each_repetition() -> None:
 
 def test_each_repetition_is_its_own_transaction() -> None:
     edit = f"{{at: 5s, do: '{EDIT}', repeat: 2, every: 2s}}"
-    run = failsim.run(scenario(edit, "{at: 7001ms, fault: crash, node: E1}"))
+    run = run_once(scenario(edit, "{at: 7001ms, fault: crash, node: E1}"))
     assert [each.repetition for each in run.history if isinstance(each, events.Command)] == [1, 2]
     assert "torn-save" not in [each.kind for each in run.anomalies]
 
@@ -178,7 +179,7 @@ def test_wrong_input_names_the_remedy(step: str, sites: str, message: str) -> No
 
 def test_sql_server_runs_on_the_nodes_of_the_sites() -> None:
     cluster = {"sites": {"East": ["E1", "E2"], "West": ["W1"]}, "sql_server": {"version": 2019, "network_name": "SQL"}}
-    run = failsim.run({"cluster": {"release": 2022, **cluster}, "steps": [{"fault": "crash", "node": "E1"}]})
+    run = run_once({"cluster": {"release": 2022, **cluster}, "steps": [{"fault": "crash", "node": "E1"}]})
     assert [(role.failovers, role.online) for role in run.availability.roles.values()] == [(1, True)]
 
 

@@ -9,6 +9,7 @@ from failsim.scenario.loader import loads, loads_variants
 from failsim.scenario.spelling import parse_scenario_text
 from failsim.scenario.times import parse_time
 from failsim.syntax.yaml_document import ScenarioError
+from tests.support.runs import run_once
 from tests.support.yaml_data import parse_to_data
 
 EDITOR = Draft202012Validator(schema())
@@ -176,8 +177,8 @@ def test_variant_names_use_the_standard_spelling():
 def test_all_expects_a_value_on_every_node():
     value = {r"HKLM\SOFTWARE\A": {"Port": 80}}
     document = {"Cluster": {"Nodes": ["N1", "N2"]}, "expect": {"registry": {"all": value}}}
-    assert failsim.run(document | {"registry": {"All": value}}).passed
-    assert failsim.run(document | {"registry": {"N1": value}}).passed is False
+    assert run_once(document | {"registry": {"All": value}}).passed
+    assert run_once(document | {"registry": {"N1": value}}).passed is False
 
 
 def test_a_dependency_needs_no_brackets():

@@ -15,6 +15,7 @@ from failsim.explore.runs.scenario_codec import pack_scenario, unpack_scenario
 from failsim.registry import EMPTY, KeyPath, write_reg
 from failsim.scenario.notes import Origin
 from failsim.sql_server.instance import INSTANCE_NAMES, MAJOR_VERSIONS, PRODUCT_KEY, SERVICES_KEY, find_instances
+from tests.support.runs import run_once
 
 ROLE = ENGINE = "SQL Server (PROD)"
 NAME = "SQL Network Name (SQLPROD)"
@@ -43,7 +44,7 @@ def holders(scenario: Scenario) -> dict[str, int]:
 
 
 def passed(cluster: Scenario, script: str) -> bool | None:
-    return failsim.run(failsim.runbook("change.cmd", cluster, text=script)).passed
+    return run_once(failsim.runbook("change.cmd", cluster, text=script)).passed
 
 
 def test_three_lines_give_the_role_of_setup() -> None:
@@ -156,7 +157,7 @@ def test_virtual_name_resolves_while_only_the_engine_is_offline() -> None:
     cluster = loads(text("checkpoints_on: network-name, checkpoints: [MSSQLServer], owner: SQL02"))
     remote = EDIT.replace("HKLM", r"\\SQLPROD\HKLM")
     script = f'cluster res "{ENGINE}" /offline /wait\n{remote}\ncluster group "{ROLE}" /online /wait\n'
-    verdict = failsim.run(failsim.runbook("change.cmd", cluster, text=script, on="SQL01"))
+    verdict = run_once(failsim.runbook("change.cmd", cluster, text=script, on="SQL01"))
     assert (verdict.passed, [write.node for write in verdict.writes]) == (True, ["SQL02"])
 
 
@@ -173,7 +174,7 @@ def test_rewritten_and_packed_scenarios_describe_the_same_cluster() -> None:
 def test_shrinking_keeps_what_settles_the_checkpoints() -> None:
     steps = f"steps:\n- {{on: SQL02, as: edit, do: '{EDIT}'}}\n- {{at: 9s, fault: crash, node: SQL01}}"
     scenario = loads(text("checkpoints_on: sql-server, checkpoints: [MSSQLServer], port: 1500", steps))
-    shrunk = failsim.shrink(failsim.run(scenario).replay, write="edit")
+    shrunk = failsim.shrink(run_once(scenario).replay, write="edit")
     assert ("port" in shrunk.text, shrunk.scenario.assumed_checkpoints) == (False, ())
 
 
@@ -197,7 +198,7 @@ def test_an_empty_list_means_no_checkpoints() -> None:
 
 def test_procedure_is_inconclusive_without_the_instance_id() -> None:
     everywhere = "".join(EDIT.replace("HKLM", rf"\\{node}\HKLM") + "\n" for node in ("SQL01", "SQL02"))
-    verdict = failsim.run(failsim.runbook("change.cmd", by_hand(registry=""), text=everywhere))
+    verdict = run_once(failsim.runbook("change.cmd", by_hand(registry=""), text=everywhere))
     assert verdict.passed is None
     assert "Get-ClusterCheckpoint" in verdict.undecided[0]
     assert passed(by_hand("checkpoints: []", registry=""), everywhere) is True

@@ -7,6 +7,7 @@ from failsim.cluster.properties import failback_window
 from failsim.scenario.cases import with_owner
 from failsim.scenario.loader import loads
 from failsim.scripts.runbook.owners import list_other_owners
+from tests.support.runs import run_once
 
 KEY = r"HKLM\SOFTWARE\App"
 
@@ -46,7 +47,7 @@ def test_failback_window_can_be_unset(hour):
 def test_address_of_another_subnet_starts_offline():
     resources = "A: {possible_owners: [N1]}, B: {possible_owners: [N2]}, S: {depends_on: [[A, B]]}"
     rest = "steps: [{fault: crash, node: N1}]\nexpect: {resources: {A: Offline, B: Online, S: Online}}"
-    assert failsim.run(load(rest, resources=resources)).passed
+    assert run_once(load(rest, resources=resources)).passed
 
 
 def test_multi_subnet_role_is_checked_with_each_owner():
@@ -90,7 +91,7 @@ registry: {{all: {{{KEY}: {{Port: 1}}}}}}
 steps: [do: 'reg export {KEY} C:\backup\app.reg', do: reg import app.reg]
 expect: {{registry: {{N1: {{{KEY}: {{Port: 5}}}}}}}}
 """
-    assert failsim.run(load(rest, folder=tmp_path)).passed
+    assert run_once(load(rest, folder=tmp_path)).passed
 
 
 @pytest.mark.parametrize("lines", ["'# why', '[N2]: PS> Stop-Service S'", "'[N2]: PS> Stop-Service S', 'PS> # done'"])

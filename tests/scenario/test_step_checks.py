@@ -9,6 +9,7 @@ from failsim.history.jsonl import from_lines, to_lines
 from failsim.judge.verdict import Verdict
 from failsim.scenario.loader import loads
 from failsim.syntax.yaml_document import ScenarioError
+from tests.support.runs import run_once
 
 CLUSTER = r"""
 cluster:
@@ -55,19 +56,19 @@ def scenario(*steps, more=""):
     ],
 )
 def test_a_step_is_judged_in_its_run_and_in_the_stored_history(steps, failure):
-    result = failsim.run(scenario(*steps))
+    result = run_once(scenario(*steps))
     assert list(result.failures) == ([failure] if failure else [])
     assert Verdict(from_lines(to_lines(result.history))).failures == result.failures
 
 
 def test_a_step_waits_no_longer_than_it_must():
-    result = failsim.run(scenario(CRASH, f"{UP}, within: 1h", ON_N2.replace("N2", "N1")))
+    result = run_once(scenario(CRASH, f"{UP}, within: 1h", ON_N2.replace("N2", "N1")))
     assert [failure.at for failure in result.failed] == [result.outages["Shop"][0].end]
 
 
 @pytest.mark.parametrize("steps", [(CRASH, f"{UP}, within: 1min"), ("wait: 1min", UP)])
 def test_a_step_that_the_run_cuts_off_fails(steps):
-    assert "step 2 (expect) never completed" in failsim.run(scenario(*steps, more="until: 2s")).failures[-1]
+    assert "step 2 (expect) never completed" in run_once(scenario(*steps, more="until: 2s")).failures[-1]
 
 
 @pytest.mark.parametrize(
@@ -82,7 +83,7 @@ def test_a_step_that_the_run_cuts_off_fails(steps):
     ],
 )
 def test_a_role_at_the_end(step, expect, failures):
-    result = failsim.run(scenario(step, more=f"expect: {{{expect}}}"))
+    result = run_once(scenario(step, more=f"expect: {{{expect}}}"))
     assert list(result.failures) == [f"resources: {failure}" for failure in failures]
     assert Verdict(from_lines(to_lines(result.history))).failures == result.failures
 
@@ -104,7 +105,7 @@ def test_a_role_at_the_end(step, expect, failures):
     ],
 )
 def test_a_step_that_must_fail(step, fails, more):
-    result = failsim.run(scenario(EDIT, "fault: crash, node: N2", "wait: 1min", f"{step}, fails: true", more=more))
+    result = run_once(scenario(EDIT, "fault: crash, node: N2", "wait: 1min", f"{step}, fails: true", more=more))
     assert result.passed is fails
 
 
@@ -127,14 +128,14 @@ def test_a_misplaced_key_is_refused(step, problem):
 @pytest.mark.parametrize("expected", ["{online: true}", "{state: Online, node: N1}"])
 def test_available_storage_is_not_a_role(expected):
     cluster = "cluster: {nodes: [N1], groups: {Available Storage: {}, Shop: {resources: {Till: }}}}\n"
-    result = failsim.run(loads(f"{cluster}expect: {{roles: {{all: {expected}}}}}"))
+    result = run_once(loads(f"{cluster}expect: {{roles: {{all: {expected}}}}}"))
     assert result.passed
     assert result.availability.roles["Available Storage"].online
 
 
 @pytest.mark.slow
 def test_shrinking_keeps_the_failed_step_and_its_cause():
-    result = failsim.run(scenario(EDIT, "wait: 5s", UP, CRASH, f"{UP}, within: 3s"))
+    result = run_once(scenario(EDIT, "wait: 5s", UP, CRASH, f"{UP}, within: 3s"))
     assert failsim.replay(result.replay).failures == result.failures
     crash, expectation = failsim.shrink(result.replay).scenario.steps
     assert (crash.act.kind, expectation.within) == ("crash", 3_000_000)
@@ -152,7 +153,7 @@ def test_shrinking_keeps_the_failed_step_and_its_cause():
 )
 def test_a_check_covers_every_seeded_run_with_and_without_reductions(steps):
     loaded = scenario(*steps)
-    runs = [failsim.run(loaded, seed=seed) for seed in range(12)]
+    runs = [run_once(loaded, seed=seed) for seed in range(12)]
     assert {run.passed for run in runs} == {True, False}
     reduced, full = (check(loaded, reductions=reductions) for reductions in (ALL, HISTORIES))
     assert reduced.complete
@@ -172,5 +173,5 @@ def test_a_search_names_a_step_without_commands(steps, name):
     ("text", "remark"), [("missing", " (an exit code without an error does not count)"), ("Port", "")]
 )
 def test_the_exit_code_of_a_search_is_not_a_failure(text, remark):
-    result = failsim.run(scenario(rf"do: reg query HKLM\SOFTWARE\Shop /f {text}, fails: true"))
+    result = run_once(scenario(rf"do: reg query HKLM\SOFTWARE\Shop /f {text}, fails: true"))
     assert list(result.failures) == [f"step 1: expected it to fail, found that it succeeded{remark} at 0 s"]

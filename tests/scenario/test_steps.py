@@ -8,6 +8,7 @@ from failsim.history import events
 from failsim.report.last_line import summarize_scenario
 from failsim.scenario.loader import loads
 from failsim.syntax.yaml_document import ScenarioError
+from tests.support.runs import run_once
 
 SHARE, DISK = r"NodeAndFileShareMajority, witness: '\\OLD\W'", "NodeAndDiskMajority"
 TO_SHARE = r"{do: 'Set-ClusterQuorum -FileShareWitness \\FILES\W'}"
@@ -20,7 +21,7 @@ def load(text, model=SHARE):
 
 
 def run(steps, model=SHARE):
-    return failsim.run(load(f"steps: [{steps}]", model))
+    return run_once(load(f"steps: [{steps}]", model))
 
 
 def faults(result):
@@ -55,7 +56,7 @@ def test_a_partition_isolates_its_nodes(fault):
     ],
 )
 def test_final_states_of_nodes_and_roles(expected, failures):
-    result = failsim.run(load(f"steps: [{{fault: crash, node: N1}}]\nexpect: {{{expected}}}"))
+    result = run_once(load(f"steps: [{{fault: crash, node: N1}}]\nexpect: {{{expected}}}"))
     assert list(map(str, result.failed)) == failures
 
 
@@ -101,7 +102,7 @@ def test_a_quorum_model_can_stand_alone(model):
 def is_noted_as_stopped(text):
     scenario = load(text)
     assert not scenario.remarks
-    return any("stays stopped" in note.brief for note in failsim.run(scenario).scenario_notes)
+    return any("stays stopped" in note.brief for note in run_once(scenario).scenario_notes)
 
 
 def test_a_service_that_stays_stopped_is_noted():
@@ -144,7 +145,7 @@ def test_checkpointed_keys_are_assumed_without_a_registry():
 
 
 def test_a_wait_that_is_cut_short_is_unfinished():
-    assert failsim.run(load("steps: [{wait: 1h}]\nuntil: 1min")).history[-1].unfinished == ("step 1 (wait)",)
+    assert run_once(load("steps: [{wait: 1h}]\nuntil: 1min")).history[-1].unfinished == ("step 1 (wait)",)
 
 
 @pytest.mark.parametrize("node", ["N1", "{owner_of: Orders}"])
@@ -215,7 +216,7 @@ def test_a_search_covers_a_range_of_waits_before_an_ineffective_fault():
 
 
 def test_a_pass_says_that_a_command_failed():
-    verdict = failsim.run(load("steps: [{do: Start-ClusterNode N1}]\nexpect: {quorum: kept}"))
+    verdict = run_once(load("steps: [{do: Start-ClusterNode N1}]\nexpect: {quorum: kept}"))
     assert summarize_scenario(verdict).endswith("; 1 command failed; every expectation is met.")
 
 
@@ -229,7 +230,7 @@ def test_a_pass_says_that_a_command_failed():
 def test_a_fix_says_if_it_replaces_the_other_commands_of_its_step(repeat, then):
     commands = r"[Stop-ClusterResource R, 'Set-ItemProperty HKLM:\SOFTWARE\A Port 1', Start-ClusterResource R]"
     cluster = r"{release: 2022, nodes: [A], groups: {G: {resources: {R: {checkpoints: SOFTWARE\A}}}}}"
-    verdict = failsim.run(loads(f"cluster: {cluster}\nsteps: [{{do: {commands}{repeat}}}]"))
+    verdict = run_once(loads(f"cluster: {cluster}\nsteps: [{{do: {commands}{repeat}}}]"))
     assert verdict.writes[1].advised.then == then
 
 

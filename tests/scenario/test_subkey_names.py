@@ -2,7 +2,7 @@
 
 import pytest
 
-import failsim
+from tests.support.runs import run_once
 
 
 @pytest.mark.parametrize("name", ["Sub\\", r"\Sub", r"Sub\\Deeper", r".\Sub", r"Other\..\Sub"])
@@ -13,7 +13,7 @@ def test_an_irregular_name_is_handled_as_in_a_script(name):
         "registry": {"all": {r"HKLM\SOFTWARE\App": {"Port": 80}}},
     }
     typed, scripted = (
-        failsim.run(base | {"steps": [{"do": text}]}).to_json()["registry"] for text in (command, f"& {{ {command} }}")
+        run_once(base | {"steps": [{"do": text}]}).to_json()["registry"] for text in (command, f"& {{ {command} }}")
     )
     assert typed == scripted
     assert r"HKLM\SOFTWARE\App\Sub" in typed["N1"]

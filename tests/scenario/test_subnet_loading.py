@@ -6,6 +6,7 @@ from msgspec.structs import replace
 import failsim
 from failsim.driver.core.witness_holder import place_core_group
 from failsim.explore.runs.scenario_codec import pack_scenario, unpack_scenario
+from tests.support.runs import run_once
 
 NETWORKS = "networks: {N1: {role: mixed, subnet: 10.1.0.0/19%s}, N2: {role: mixed, subnet: 10.2.0.0/19%s}}"
 DECLARED, STATED = NETWORKS % ("", ""), NETWORKS % (", nodes: [A]", ", nodes: [B]")
@@ -46,7 +47,7 @@ def test_the_nodes_of_networks(roles, settings, expected):
     scenario = load(roles, *settings)
     assert (scenario.cluster.network_nodes, list_risks(scenario)) == (expected, [])
     assert unpack_scenario(pack_scenario(replace(scenario, text=""))).cluster == scenario.cluster
-    assert failsim.run(scenario).passed
+    assert run_once(scenario).passed
 
 
 @pytest.mark.parametrize(
@@ -54,7 +55,7 @@ def test_the_nodes_of_networks(roles, settings, expected):
 )
 def test_a_role_stays_down_outside_its_subnet(settings, subnet):
     reason = f"B is outside the subnet of IP Address 10.1.0.9, which is on {subnet}"
-    run = failsim.run(load(f"{ONE}, {CORE}", *settings, steps=f"{{do: Move-ClusterGroup R -Node B}}, {CRASH}"))
+    run = run_once(load(f"{ONE}, {CORE}", *settings, steps=f"{{do: Move-ClusterGroup R -Node B}}, {CRASH}"))
     (outage,) = run.availability.roles["R"].outages
     assert outage.end is None
     assert reason in outage.reason
@@ -93,7 +94,7 @@ def test_a_contradiction_is_an_error(roles, networks, problem):
 def test_an_and_dependency_across_subnets_keeps_the_role_down():
     name = "resources: {R: {type: Network Name, depends_on: [IP Address 10.1.0.9, IP Address 10.2.0.9]}}"
     scenario = load(BOTH.replace("S,", f"S, {name},"), STATED, steps="{do: Start-ClusterGroup R}")
-    assert not failsim.run(scenario).availability.roles["R"].online
+    assert not run_once(scenario).availability.roles["R"].online
     assert ["No node is in both" in text for text in list_risks(scenario)] == [True]
 
 
@@ -117,7 +118,7 @@ def test_an_added_address_is_valid_only_in_its_subnet(parameters, survives):
         "Start-ClusterGroup R",
     ]
     steps = "".join(f"{{do: '{each}'}}, " for each in commands) + CRASH
-    role = failsim.run(load(ONE, STATED, steps=steps)).availability.roles["R"]
+    role = run_once(load(ONE, STATED, steps=steps)).availability.roles["R"]
     assert (role.online, "of New" in role.outages[-1].reason) == (survives, not survives)
 
 
@@ -129,7 +130,7 @@ def test_an_offline_address_of_a_former_subnet_is_valid_nowhere():
 
 
 def test_a_move_shows_what_is_assumed_about_the_subnet_of_another_role():
-    notes = failsim.run(load(f"{ONE}, {CORE.replace('{', '{owner: B, ')}", DECLARED)).scenario_notes
+    notes = run_once(load(f"{ONE}, {CORE.replace('{', '{owner: B, ')}", DECLARED)).scenario_notes
     assert any(note.brief and "list each subnet's 'nodes'" in note.text for note in notes)
 
 
@@ -158,7 +159,7 @@ def test_the_core_group_does_not_start_outside_its_subnet():
 @pytest.mark.parametrize(("address", "survives"), [("10.2.0.9", True), ("10.3.0.9", False), ("0.0.0.0", True)])
 def test_an_address_must_be_in_the_range_of_the_network_that_it_names(address, survives):
     far = f"resources: {{IP Address {address}: {{state: Offline, parameters: {{Network: N2}}}}}}"
-    assert failsim.run(load(f"R: {{service: S, address: [10.1.0.9, {address}], {far}}}", STATED)).passed is survives
+    assert run_once(load(f"R: {{service: S, address: [10.1.0.9, {address}], {far}}}", STATED)).passed is survives
 
 
 @pytest.mark.parametrize("address", ["10.1.0.8", "10.3.0.9"])
@@ -166,7 +167,7 @@ def test_override_address_match_allows_any_network(address):
     far = "Far: {type: IP Address, state: Offline, parameters: {Address: %s, Network: N2, OverrideAddressMatch: %s}}"
     name = "R: {type: Network Name, depends_on: [[IP Address 10.1.0.9, Far]]}"
     role = f"R: {{service: S, address: [10.1.0.9, {address}], resources: {{{far}, {name}}}}}"
-    assert failsim.run(load(role % (address, 1), STATED)).passed is True
+    assert run_once(load(role % (address, 1), STATED)).passed is True
     if address == "10.1.0.8":
         with pytest.raises(failsim.ScenarioError, match="is in the subnet of 'N1'"):
             load(role % (address, 0), STATED)
@@ -177,19 +178,19 @@ def test_override_address_match_lets_a_command_change_the_network():
     change = 'Get-ClusterResource "IP Address 10.1.0.9" | Set-ClusterParameter Network N2'
     steps = f"{{do: Stop-ClusterGroup R}}, {{do: '{change}'}}, {{do: Move-ClusterGroup R -Node B}}"
     scenario = load(ONE.replace("S,", f"S, {near},"), STATED, steps=f"{steps}, {{do: Start-ClusterGroup R}}")
-    assert failsim.run(scenario).passed is True
+    assert run_once(scenario).passed is True
 
 
 def test_an_ipv6_address_needs_its_network():
     role = "R: {service: S, address: [10.1.0.9, 'fd00::9'], resources: {V6: {type: IPv6 Address, parameters: {%s}}}}"
     assert "set 'Network'" in list_risks(load(role % "Address: 'fd00::9'", STATED))[0]
     settled = load(role % "Address: 'fd00::9', Network: N1", STATED)
-    assert (failsim.run(settled).passed, list_risks(settled)) == (False, [])
+    assert (run_once(settled).passed, list_risks(settled)) == (False, [])
 
 
 @pytest.mark.parametrize(("networks", "is_shown"), [(DECLARED, True), (NETWORKS % (", nodes: [A, B]", ""), False)])
 def test_a_move_shows_that_one_of_two_subnets_is_assumed_on_every_node(networks, is_shown):
-    notes = failsim.run(load(ONE, networks)).scenario_notes
+    notes = run_once(load(ONE, networks)).scenario_notes
     assert any("list each subnet's 'nodes'" in note.brief for note in notes) is is_shown
 
 
@@ -198,13 +199,13 @@ def test_a_move_out_of_the_subnet_is_not_blamed_on_the_commit_mode(address, is_s
     replicas = "{A: {failover: automatic}, B: {%s}}" % ("commit: asynchronous" if is_shown else "failover: automatic")
     group = "version: 2022, availability_group: R, listener: L"
     sql = f"sql_server: {{{group}, address: [{address}], replicas: {replicas}}}"
-    notes = failsim.run(load(CORE, STATED, sql, steps="{do: Move-ClusterGroup R -Node B}")).scenario_notes
+    notes = run_once(load(CORE, STATED, sql, steps="{do: Move-ClusterGroup R -Node B}")).scenario_notes
     assert any(note.code == "rejected-failover" for note in notes) is is_shown
 
 
 def test_a_new_dependency_is_no_change_of_dns_settings():
     step = "{do: 'Set-ClusterResourceDependency R \"[IP Address 10.1.0.9]\"'}"
-    notes = failsim.run(load(BOTH, STATED, steps=step)).scenario_notes
+    notes = run_once(load(BOTH, STATED, steps=step)).scenario_notes
     assert "properties.HostRecordTTL" not in [note.key for note in notes]
 
 

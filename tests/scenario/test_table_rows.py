@@ -8,6 +8,7 @@ from failsim.cli import main
 from failsim.gate.starter_suite import read_templates
 from failsim.scenario.suite.rows import Kind, Row
 from failsim.scenario.suite.table import Table, read_table
+from tests.support.runs import run_once
 
 CLUSTER = """cluster:
   release: 2022
@@ -162,7 +163,7 @@ def test_the_address_of_the_owners_subnet_is_killed_too(load, tmp_path):
     cluster = f"cluster: {{release: 2022, nodes: [A, B], networks: {networks}, sql_server: {sql}}}"
     (tmp_path / "cluster.yaml").write_text(cluster, encoding="utf-8")
     (tmp_path / "own.yaml").write_bytes(read_templates("cluster.yaml")["killed-process.yaml"])
-    result = failsim.run("own.yaml::ag")
+    result = run_once("own.yaml::ag")
     assert (result.passed, result.availability.roles["AG"].outage_count) == (True, 3)
 
 

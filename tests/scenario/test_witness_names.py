@@ -4,6 +4,7 @@ import pytest
 
 import failsim
 from tests.smoke.tables import SERVICE, app, cluster, scenario, sql_cluster
+from tests.support.runs import run_once
 
 DISKS = {"Quorum": {"type": "Physical Disk"}, "Spare": {"type": "Physical Disk"}}
 SHARE = {"File Share Witness": {"type": "File Share Witness"}}
@@ -20,7 +21,7 @@ def with_witness(model, witness, resources, **settings):
 
 def keeps_quorum(described, *steps):
     """Return whether one of two nodes keeps quorum after these steps, which it does only with the witness."""
-    result = failsim.run(load(described, steps=[*steps, {"at": "5s", "fault": "crash", "node": "B"}]))
+    result = run_once(load(described, steps=[*steps, {"at": "5s", "fault": "crash", "node": "B"}]))
     return not result.availability.quorum_losses
 
 

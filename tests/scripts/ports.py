@@ -1,13 +1,14 @@
 """Procedures that may set one port on two nodes, and the port's final value on each."""
 
 import failsim
+from tests.support.runs import run_once
 
 KEY = r"HKLM\SOFTWARE\Contoso\S"
 
 
 def build_scenario(cluster, file, text):
     """A run of the text, as a file of this name, on a cluster of NODE1 and NODE2."""
-    return failsim.run(failsim.runbook(file, failsim.loads(cluster), text=text))
+    return run_once(failsim.runbook(file, failsim.loads(cluster), text=text))
 
 
 def ports(verdict):

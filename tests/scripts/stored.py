@@ -2,8 +2,8 @@
 
 from msgspec.structs import replace
 
-import failsim
+from tests.support.runs import run_once
 
 
 def run_without_cases(scenario):
-    return failsim.run(replace(scenario, case=None, text=""))
+    return run_once(replace(scenario, case=None, text=""))

@@ -9,6 +9,7 @@ import failsim
 from failsim.history.account import STOPPED, Location
 from failsim.scripts.markers import find_harmless_markers
 from failsim.scripts.powershell.vm import account, interpreter
+from tests.support.runs import run_once
 from tests.support.short_scripts import CLUSTER, SHORT, expanded, port, run, run_stored
 
 
@@ -206,7 +207,7 @@ def test_the_time_of_day_is_unknown_unless_the_scenario_states_it(hour):
     assert "starts_at" in run_stored(text).unresolved[0].remedy
     assert not run(text).not_reached
     at_noon = replace(CLUSTER, cluster=replace(CLUSTER.cluster, starts_at=12 * 3_600_000_000), text="")
-    verdict = failsim.run(failsim.runbook("change.ps1", at_noon, text=text))
+    verdict = run_once(failsim.runbook("change.ps1", at_noon, text=text))
     assert (verdict.passed, [each.location.line for each in verdict.not_reached]) == (True, [2])
 
 

@@ -7,7 +7,6 @@ from pathlib import Path
 import pytest
 from msgspec.structs import replace
 
-import failsim
 from failsim.commands.arguments import ClusterNames
 from failsim.history import events
 from failsim.scenario.model import Script, Step
@@ -17,6 +16,7 @@ from failsim.scripts.environment import ScriptEnvironment
 from tests.sizes import IS_LONG
 from tests.support.clusters import TWO_VALUES
 from tests.support.clusters import TWO_VALUES_KEY as KEY
+from tests.support.runs import run_once
 
 CASES = [json.loads(line) for line in Path(__file__).with_name("batch.jsonl").read_text("utf-8").splitlines()]
 UNKNOWN_OUTPUT = {
@@ -35,7 +35,7 @@ def cluster():
 
 def run(cluster, text, **files):
     beside = {name.replace("_", "."): data for name, data in files.items()}
-    return failsim.run(replace(cluster, steps=(Step(act=Script("cmd", text, "NODE1", "change.cmd", files=beside)),)))
+    return run_once(replace(cluster, steps=(Step(act=Script("cmd", text, "NODE1", "change.cmd", files=beside)),)))
 
 
 def said(verdict):

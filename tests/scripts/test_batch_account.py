@@ -14,6 +14,7 @@ from failsim.scripts.batch.state import BatchState
 from failsim.scripts.environment import ScriptEnvironment
 from tests.support.clusters import TWO_VALUES
 from tests.support.clusters import TWO_VALUES_KEY as KEY
+from tests.support.runs import run_once
 
 EDIT = f"reg add {KEY} /v Port /t REG_DWORD /d 1 /f"
 NAMES = ClusterNames(("NODE1", "NODE2"), ("Print",), ("Spooler",), {"Spooler": "Spooler"})
@@ -235,7 +236,7 @@ def test_paths_that_differ_only_in_warnings_have_the_same_key():
 def test_loop_with_no_iterations_makes_the_run_inconclusive():
     text = f"cluster res Spooler /off\nfor %%n in () do {EDIT}\ncluster res Spooler /on"
     step = Step(act=Script("cmd", text, "NODE1", "change.cmd"))
-    verdict = failsim.run(replace(TWO_VALUES.load(), steps=(step,)))
+    verdict = run_once(replace(TWO_VALUES.load(), steps=(step,)))
     assert [(entry.location.line, entry.text) for entry in verdict.unresolved] == [(2, EDIT)]
     assert verdict.passed is None
 
@@ -291,7 +292,7 @@ def test_an_unresolved_line_names_the_option_that_settles_it(text, remedy):
 def test_objects_that_a_child_shell_prints_are_unknown_text(file, text):
     def run(rest):
         cluster = TWO_VALUES.load()
-        return failsim.run(failsim.runbook(file, cluster, text=text.format(rest).replace("EDIT", EDIT)))
+        return run_once(failsim.runbook(file, cluster, text=text.format(rest).replace("EDIT", EDIT)))
 
     table, names = run(""), run(" | ForEach-Object OwnerNode | ForEach-Object Name")
     assert (table.passed, table.uncertainty.cases.count) == (True, 2)

@@ -10,6 +10,7 @@ from msgspec.structs import replace
 import failsim
 from failsim.history.events import Write
 from failsim.registry.placeholders import read_unknown
+from tests.support.runs import run_once
 
 KEY = r"HKLM\SOFTWARE\Fabrikam\Ledger"
 ENGINE = r"N'HKEY_LOCAL_MACHINE', N'Software\Microsoft\MSSQLServer\MSSQLServer'"
@@ -49,12 +50,12 @@ def scenario(name, text, **options):
 
 def check(name, text, **options):
     """The result, and the number of cases."""
-    verdict = failsim.run(scenario(name, text, **options))
+    verdict = run_once(scenario(name, text, **options))
     return verdict.passed, verdict.uncertainty.cases.count
 
 
 def data_written(name, text):
-    return [each.data for each in failsim.run(scenario(name, text)).history if isinstance(each, Write)]
+    return [each.data for each in run_once(scenario(name, text)).history if isinstance(each, Write)]
 
 
 @pytest.mark.sampled(one_in=3)
@@ -235,7 +236,7 @@ def test_unknown_value_reaches_tsql_through_sqlcmd():
     ("name", "text"), [("a.cmd", "if exist D:\\a.flag KEEP"), ("a.sql", "IF DB_ID('Pay') IS NULL WRITE")]
 )
 def test_scenario_without_cases_skips_an_unknown_branch(name, text):
-    verdict = failsim.run(replace(scenario(name, text), case=None))
+    verdict = run_once(replace(scenario(name, text), case=None))
     assert (verdict.passed, len(verdict.writes)) == (None, 0)
     assert "whether this line runs depends on" in verdict.unresolved[0].why
 
@@ -304,7 +305,7 @@ def test_the_files_that_a_script_names_are_not_all_that_match_a_wildcard(tmp_pat
     content = f'REGEDIT4\n\n[{KEY.replace("HKLM", "HKEY_LOCAL_MACHINE")}]\n"Port"=dword:00000001\n'
     (tmp_path / "main.reg").write_text(content, "ascii")
     (tmp_path / "a.cmd").write_text(f'reg import main.reg\nfor %%f in ({pattern}) do reg import "%%f"', "ascii")
-    verdict = failsim.run(failsim.runbook(tmp_path / "a.cmd", cluster(LEDGER)))
+    verdict = run_once(failsim.runbook(tmp_path / "a.cmd", cluster(LEDGER)))
     assert verdict.passed is None
     assert len(verdict.writes) == (2 if pattern == "*.reg" else 1)
 
@@ -324,5 +325,5 @@ def test_first_value_of_a_loop(loop, value):
 
 def test_a_file_with_an_unknown_name_is_not_called_missing(tmp_path):
     (tmp_path / "a.cmd").write_text('for %%f in (*.reg) do reg import "%%f"', "ascii")
-    verdict = failsim.run(failsim.runbook(tmp_path / "a.cmd", cluster(LEDGER)))
+    verdict = run_once(failsim.runbook(tmp_path / "a.cmd", cluster(LEDGER)))
     assert "the file's name depends on the files that match *.reg" in str(verdict.unresolved)

@@ -11,6 +11,7 @@ from failsim.scripts.environment import ScriptEnvironment
 from tests.scripts.sampling import with_safe_twins
 from tests.support import sql_script_runs as scripts_dbatools
 from tests.support.builder import nodes
+from tests.support.runs import run_once
 from tests.support.sql_registry_write import QUERY
 
 CLUSTER = (
@@ -39,7 +40,7 @@ def check(text, handler="LOSE"):
     text = f"EDIT\n{text}".replace("UNDO", WORDS["UNDO"]).replace("HANDLER", handler)
     for word, command in WORDS.items():
         text = text.replace(word, command)
-    verdict = failsim.run(failsim.runbook("change.cmd", CLUSTER, text=text))
+    verdict = run_once(failsim.runbook("change.cmd", CLUSTER, text=text))
     return verdict.passed, verdict.uncertainty.cases.count
 
 

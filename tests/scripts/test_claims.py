@@ -6,6 +6,7 @@ import failsim
 from failsim.commands.harmless_cmdlets import ON_EACH_REPLICA, UNTIL_RESTART
 from failsim.judge.rule_ids import entry_rule_id
 from failsim.report.entry_text import describe_hint
+from tests.support.runs import run_once
 
 REPLICAS = "release: 2019, sql_server: {version: 2019, availability_group: Sales, listener: SQL}"
 INSTANCE = "release: 2019, sql_server: {version: 2019, network_name: SQL}"
@@ -18,7 +19,7 @@ def check(tmp_path):
     def run(name, text, cluster):
         (tmp_path / name).write_text(text)
         (tmp_path / "cluster.yaml").write_text(f"cluster: {{nodes: [N1, N2], {cluster}}}")
-        return failsim.run(failsim.runbook(tmp_path / name, tmp_path / "cluster.yaml"))
+        return run_once(failsim.runbook(tmp_path / name, tmp_path / "cluster.yaml"))
 
     return run
 

@@ -8,6 +8,7 @@ import pytest
 
 import failsim
 from failsim.history import events
+from tests.support.runs import run_once
 
 CLUSTER = """
 scenario: Two nodes
@@ -34,7 +35,7 @@ loads = cache(failsim.loads)
 
 
 def run(text: str, cluster: str = CLUSTER, file: str = "x.ps1"):
-    return failsim.run(failsim.runbook(file, loads(cluster), text=text))
+    return run_once(failsim.runbook(file, loads(cluster), text=text))
 
 
 def result(text: str, cluster: str = CLUSTER, file: str = "x.ps1") -> str:
@@ -161,4 +162,4 @@ def test_a_restart_does_not_wait(text: str, file: str, expected: str) -> None:
 
 def test_a_delayed_shutdown_has_not_happened_on_the_next_line() -> None:
     scenario = failsim.runbook("x.cmd", loads(CLUSTER), text=f"shutdown /r /t 600 /m \\\\NODE1\n{EDIT}", on="NODE2")
-    assert [str(write.fate) for write in failsim.run(scenario).writes] == ["lost"]
+    assert [str(write.fate) for write in run_once(scenario).writes] == ["lost"]

@@ -8,6 +8,7 @@ import failsim
 from failsim.syntax.powershell.parser import is_valid_script
 from tests.scripts.sampling import with_safe_twins
 from tests.support.license_server import CLUSTER
+from tests.support.runs import run_once
 
 cluster = CLUSTER.load()
 
@@ -100,7 +101,7 @@ CONDITIONS = [
 
 
 def check(text):
-    verdict = failsim.run(failsim.runbook("change.ps1", cluster, text=text))
+    verdict = run_once(failsim.runbook("change.ps1", cluster, text=text))
     if verdict.passed is False:
         assert "offline-edit" in [write.cause for write in verdict.writes]
     else:

@@ -4,6 +4,7 @@ import pytest
 
 import failsim
 from failsim.cli.exit_codes import exit_code_for_runs
+from tests.support.runs import run_once
 from tests.support.sql_script_runs import KEY, RESTART, controlled, run, written
 
 THUMBPRINT = "AB12" * 10
@@ -64,7 +65,7 @@ def test_an_address_without_a_port_gets_a_dynamic_one(endpoint, ports):
         f"registry: {{all: {{'{key}': {{IpAddress: '{address}', TcpPort: '1433'}}}}}}"
     )
     text = rf"Set-DbaNetworkConfiguration VS\PAY -IpAddress '{endpoint}'"
-    assert f"A:Enabled=1 {ports} " in written(failsim.run(failsim.runbook("a.ps1", with_address, text=text)))
+    assert f"A:Enabled=1 {ports} " in written(run_once(failsim.runbook("a.ps1", with_address, text=text)))
 
 
 def test_agent_settings_go_through_the_engine():

@@ -3,11 +3,12 @@
 import pytest
 
 import failsim
+from tests.support.runs import run_once
 from tests.support.two_role_checks import cluster
 
 
 def run(line):
-    return failsim.run(failsim.runbook("a.ps1", cluster(), text=line))
+    return run_once(failsim.runbook("a.ps1", cluster(), text=line))
 
 
 @pytest.mark.parametrize("key", [r"SOFTWARE\\App", r"\SOFTWARE\\App"])

@@ -9,6 +9,7 @@ import failsim
 from failsim.cli.exit_codes import exit_code_for_runs
 from tests.scripts.sampling import sample_passes
 from tests.support.license_server import CLUSTER
+from tests.support.runs import run_once
 
 cluster = CLUSTER.load()
 
@@ -39,7 +40,7 @@ IDIOMS = [line.split(" ", 2) for line in _FILE.splitlines() if line.startswith("
 def found(ending, text):
     for short, whole in SHORT.items():
         text = re.sub(rf"\b{short}\b", whole.replace("\\", "\\\\"), text)
-    verdict = failsim.run(failsim.runbook(f"change{ending}", cluster, text=text.replace(" ¦ ", "\n")))
+    verdict = run_once(failsim.runbook(f"change{ending}", cluster, text=text.replace(" ¦ ", "\n")))
     if code := exit_code_for_runs([verdict]):
         return {1: "lost", 3: "open"}[code]
     seats = verdict.to_json()["registry"]["LIC2"].get(r"HKLM\SOFTWARE\Kestrel\License", {}).get("Seats")

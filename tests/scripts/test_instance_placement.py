@@ -4,6 +4,7 @@ import pytest
 
 import failsim
 from failsim.commands.cluster_names import collect_cluster_names
+from tests.support.runs import run_once
 
 FCI = {"version": 2019, "network_name": "SQLMAIN", "possible_owners": ["DB1", "DB2"]}
 FAR = {"version": 2019, "network_name": "SQLFAR", "instance": "FAR", "possible_owners": ["DR1"]}
@@ -53,8 +54,8 @@ def test_a_step_is_unprotected_once_the_group_has_failed_over(design):
     edit = {"do": rf'reg add "{ROOT}\MSSQLServer" /v AuditLevel /t REG_DWORD /d 3 /f'}
     move = {"do": f"Invoke-DbaAgFailover -SqlInstance {DESIGNS[design][1][1]} -AvailabilityGroup Sales -Confirm:$false"}
     cluster = build(DESIGNS[design][0])
-    assert list_fates(failsim.run(cluster | {"steps": [edit]})) == ["kept"]
-    assert list_fates(failsim.run(cluster | {"steps": [edit, move]})) == ["unprotected"]
+    assert list_fates(run_once(cluster | {"steps": [edit]})) == ["kept"]
+    assert list_fates(run_once(cluster | {"steps": [edit, move]})) == ["unprotected"]
 
 
 @pytest.mark.parametrize("key", ["MSSQLServer", "Setup"])
@@ -93,7 +94,7 @@ def test_a_service_command_reaches_the_instance_on_its_node():
     ]
     after = [expect(status("DB1"), "Running"), expect(status("DR1"), "Stopped")]
     script = {"shell": "powershell", "script": "\n".join([*before, stop, *after])}
-    result = failsim.run(build(DESIGNS["same name"][0]) | {"steps": [script]})
+    result = run_once(build(DESIGNS["same name"][0]) | {"steps": [script]})
     assert result.passed
     assert result.availability.roles["Sales"].outages == ()
 
@@ -101,7 +102,7 @@ def test_a_service_command_reaches_the_instance_on_its_node():
 @pytest.mark.parametrize("entries", [[FCI, GROUP], [FCI | {"possible_owners": ["DB1", "DR1"]}, MIXED]])
 def test_a_node_cannot_have_two_instances_of_one_name(entries):
     with pytest.raises(failsim.ScenarioError, match="would have both a clustered and a standalone instance"):
-        failsim.run(build(entries))
+        run_once(build(entries))
 
 
 @pytest.mark.parametrize(

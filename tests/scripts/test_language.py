@@ -9,6 +9,7 @@ from failsim.syntax.powershell.parser import parse_script
 from tests.scripts.stored import run_without_cases
 from tests.support.clusters import PRINT
 from tests.support.clusters import PRINT_EDIT as EDIT
+from tests.support.runs import run_once
 
 VALID = [
     "$x.Cells.Item(1, 2) = 1; $task.Value('a') += 1; [Foo]::Bar(1) = 2",
@@ -37,7 +38,7 @@ def test_using_must_come_first(first):
         parse_script(f"{first}\nusing namespace System.IO")
 
 
-def verdict_of(text, run=failsim.run):
+def verdict_of(text, run=run_once):
     cluster = PRINT.load()
     return run(failsim.runbook("change.ps1", cluster, text=text.replace("EDIT", EDIT)))
 

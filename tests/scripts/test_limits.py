@@ -11,6 +11,7 @@ from failsim.syntax import safe_patterns
 from failsim.syntax.yaml_document import ScenarioError
 from tests.scripts.stored import run_without_cases
 from tests.support.builder import nodes
+from tests.support.runs import run_once
 
 KEY = "SOFTWARE\\Contoso\\S"
 CLUSTER = nodes("NODE1", "NODE2").checkpoint("Print", "Spooler", KEY, Port=80)
@@ -18,7 +19,7 @@ EDIT = f"Set-ItemProperty HKLM:\\{KEY} Port 1"
 REG = f"reg add HKLM\\{KEY} /v Port /t REG_DWORD /d 1 /f"
 
 
-def run(file: str, text: str, runner=failsim.run):
+def run(file: str, text: str, runner=run_once):
     return runner(failsim.runbook(file, CLUSTER.load(), text=text))
 
 

@@ -11,6 +11,7 @@ import failsim
 from failsim.history import events
 from tests import sizes
 from tests.support.clusters import PRINT
+from tests.support.runs import run_once
 
 KEY = "SOFTWARE\\Contoso\\S"
 PS = f"HKLM:\\{KEY}"
@@ -45,13 +46,13 @@ def typed(*lines, **more):
     ],
 )
 def test_do_line_is_interpreted_by_the_shell(line, name, data):
-    run = failsim.run(typed(line, **{"as": "edit"}))
+    run = run_once(typed(line, **{"as": "edit"}))
     assert run.to_json()["registry"]["NODE1"][f"HKLM\\{KEY}"][name] == data
     assert "edit" in run.writes.labels
 
 
 def test_an_error_of_the_shell_is_shown():
-    run = failsim.run(typed(f"Set-ItemProperty {PS} New a,b"))
+    run = run_once(typed(f"Set-ItemProperty {PS} New a,b"))
     assert not run.writes
     assert [event.status for event in run.history if isinstance(event, events.Command)] == [1]
 
@@ -70,12 +71,12 @@ def test_command_unknown_to_the_shell_is_rejected(line, problem):
 
 
 def test_pipeline_passes_on_all_objects():
-    run = failsim.run(typed("Get-ClusterNode NODE1 | Get-ClusterGroup | Move-ClusterGroup -Node NODE2"))
+    run = run_once(typed("Get-ClusterNode NODE1 | Get-ClusterGroup | Move-ClusterGroup -Node NODE2"))
     assert run.resources["Spooler"] == {"state": "Online", "node": "NODE2"}
 
 
 def test_a_pause_and_a_restart_take_their_time():
-    run = failsim.run(typed("Start-Sleep 30", "Restart-Computer NODE2 -Force"))
+    run = run_once(typed("Start-Sleep 30", "Restart-Computer NODE2 -Force"))
     states = [(event.at // 1_000_000, event.state) for event in run.history if isinstance(event, events.NodeState)]
     assert "Down" in [state for at, state in states if at >= 30]
     assert states[-1][1] == "Up"
@@ -111,7 +112,7 @@ def test_do_accepts_commands_that_are_accepted_elsewhere(line):
     """And behind a prompt, in a runbook."""
     node, commands = IN_OTHER_WORDS[line]
     for scenario in (typed(line), failsim.runbook("x.txt", typed(ADD), text=line, on="NODE1")):
-        found = [event for event in failsim.run(scenario).history if isinstance(event, events.Command)]
+        found = [event for event in run_once(scenario).history if isinstance(event, events.Command)]
         ran = [(event.node, event.text.replace("\u2013", "-")) for event in found]  # only a step keeps the dash
         assert ran == [(node, command) for command in commands]
 
@@ -121,7 +122,7 @@ def test_do_accepts_commands_that_are_accepted_elsewhere(line):
 )
 def test_restart_works_in_every_input_format(line):
     for scenario in (typed(line), failsim.runbook("x.txt", typed(ADD), text=line, on="NODE1")):
-        states = [event for event in failsim.run(scenario).history if isinstance(event, events.NodeState)]
+        states = [event for event in run_once(scenario).history if isinstance(event, events.NodeState)]
         assert [event.state for event in states if event.node == "NODE2"][-1] == "Up"
         assert "Down" in [event.state for event in states if event.node == "NODE2"]
 
@@ -137,7 +138,7 @@ def test_prompt_is_answered_in_an_interactive_session(line, status):
         "registry": {"all": {**CLUSTER["registry"]["all"], **below}},
         "steps": [{"do": line, "on": "NODE1"}],
     }
-    run = failsim.run(failsim.loads(json.dumps(scenario)))
+    run = run_once(failsim.loads(json.dumps(scenario)))
     assert [event.status for event in run.history if isinstance(event, events.Command)] == [status]
 
 
@@ -162,7 +163,7 @@ def test_a_write_means_the_same_under_do_as_in_a_script():
         for step in ({"do": case["text"]}, {"script": case["text"]}):
             scenario = json.dumps({**CLUSTER, "registry": {"all": key}, "steps": [step]})
             try:
-                found.append(failsim.run(failsim.loads(scenario)).to_json()["registry"])
+                found.append(run_once(failsim.loads(scenario)).to_json()["registry"])
             except failsim.ScenarioError:  # what does not fit its type is told before anything is run
                 assert case["left"] == case["start"], case["text"]
         assert found[0] == found[-1], case["text"]
@@ -183,7 +184,7 @@ SCRIPTS = {
 
 @pytest.mark.parametrize("text", SCRIPTS.values(), ids=SCRIPTS)
 def test_script_is_recognized_without_its_extension(text):
-    run = failsim.run(failsim.runbook("x.txt", typed(ADD), text=text, on="NODE1"))
+    run = run_once(failsim.runbook("x.txt", typed(ADD), text=text, on="NODE1"))
     assert run.to_json()["registry"]["NODE1"][f"HKLM\\{KEY}"]["Port"] == 8080
     assert run.passed
 
@@ -195,7 +196,7 @@ def test_file_is_available_to_every_import_command(tmp_path):
     (tmp_path / "x.txt").write_text(line)
     (tmp_path / "x.yaml").write_text(json.dumps({**CLUSTER, "steps": [{"do": line}]}))
     for scenario in (failsim.load(tmp_path / "x.yaml"), failsim.runbook(tmp_path / "x.txt", typed(ADD))):
-        assert failsim.run(scenario).to_json()["registry"]["NODE1"][f"HKLM\\{KEY}"]["Port"] == 8080
+        assert run_once(scenario).to_json()["registry"]["NODE1"][f"HKLM\\{KEY}"]["Port"] == 8080
 
 
 @pytest.mark.parametrize(
@@ -211,5 +212,5 @@ def test_file_is_available_to_every_import_command(tmp_path):
     ],
 )
 def test_remote_session_is_tracked_in_every_input_format(text):
-    run = failsim.run(failsim.runbook("x.txt", typed(ADD), text=text, on="NODE1"))
+    run = run_once(failsim.runbook("x.txt", typed(ADD), text=text, on="NODE1"))
     assert [write.node for write in run.writes] == ["NODE2", "NODE1"]

@@ -4,6 +4,7 @@ import pytest
 
 import failsim
 from tests.scripts.sampling import with_safe_twins
+from tests.support.runs import run_once
 from tests.support.short_scripts_with_unknowns import CLUSTER, KEY, run
 
 RULE = "$rule = New-Object Security.AccessControl.FileSystemAccessRule('svc', 'Read', 'Allow')\n"
@@ -108,7 +109,7 @@ def test_a_resolved_path_names_its_key():
 def test_an_unrelated_service_may_fail_to_start_in_a_batch_file(handler, passed):
     text = f"net start w32time\nif errorlevel 1 {handler}\n"
     text += f"reg add HKLM\\{KEY} /v Port /d 1 /f\ncluster res Spooler /online"
-    assert failsim.run(failsim.runbook("change.cmd", CLUSTER, text=text)).passed is passed
+    assert run_once(failsim.runbook("change.cmd", CLUSTER, text=text)).passed is passed
 
 
 @pytest.mark.parametrize("method", ["ToggleAudit", "TOGGLE", "IssueNewKey", "Encrypt", "SetOwner", "ToXml", "getname"])

@@ -14,6 +14,7 @@ from failsim.scripts.pasted.blocks import split_into_blocks
 from failsim.scripts.pasted.forms import is_command
 from failsim.scripts.powershell.runtime.command_sites import ALIASES
 from tests.support.builder import nodes
+from tests.support.runs import run_once
 
 SHOP = nodes("A", "B", release=2022).checkpoint("Shop", "Till", r"SOFTWARE\Shop", Port=80)
 REG = r"reg add HKLM\SOFTWARE\Shop /v Port /t REG_DWORD /d 81 /f"
@@ -23,7 +24,7 @@ GROUPS = f"{PS}Get-ClusterGroup\n\nName OwnerNode State\n---- --------- -----\nS
 
 
 def run(text):
-    return failsim.run(failsim.runbook("change.txt", SHOP.load(), text=text))
+    return run_once(failsim.runbook("change.txt", SHOP.load(), text=text))
 
 
 def list_unresolved(text):

@@ -14,6 +14,7 @@ from failsim.syntax.errors import ParseError
 from tests import sizes
 from tests.scripts.alone import KEY, START, Alone, tree_of
 from tests.support.clusters import PRINT
+from tests.support.runs import run_once
 
 RECORDED = defaultdict(list)
 for line in Path(__file__).with_name("powershell.jsonl").read_text("utf-8").splitlines():
@@ -142,15 +143,15 @@ Start-ClusterResource Spooler
 
 def test_script_behavior_depends_on_the_cluster():
     cluster = PRINT.load()
-    run = failsim.run(failsim.runbook("change.ps1", cluster, text=DECIDES))
+    run = run_once(failsim.runbook("change.ps1", cluster, text=DECIDES))
     assert run.writes["line 4"].fate == "lost"
-    kept = failsim.run(failsim.runbook("change.ps1", cluster, text=DECIDES.replace("-eq 'NODE1'", "-eq 'NODE2'")))
+    kept = run_once(failsim.runbook("change.ps1", cluster, text=DECIDES.replace("-eq 'NODE1'", "-eq 'NODE2'")))
     assert kept.writes["line 4"].fate == "kept"
 
 
 def test_script_runs_as_a_scenario_step():
     written = failsim.runbook("change.ps1", PRINT.load(), text=DECIDES).text
-    assert failsim.run(failsim.loads(written)).writes["line 4"].fate == "lost"
+    assert run_once(failsim.loads(written)).writes["line 4"].fate == "lost"
 
 
 EDIT = "Set-ItemProperty HKLM:\\SOFTWARE\\Contoso\\S Port 8080"
@@ -169,7 +170,7 @@ EDIT = "Set-ItemProperty HKLM:\\SOFTWARE\\Contoso\\S Port 8080"
 @pytest.mark.parametrize("named", ["", "-ScriptBlock "])
 def test_script_block_is_recognized_in_any_argument_position(where, named):
     cluster = PRINT.load()
-    run = failsim.run(failsim.runbook("change.ps1", cluster, text=f"{where} {named}{{ {EDIT} }}"))
+    run = run_once(failsim.runbook("change.ps1", cluster, text=f"{where} {named}{{ {EDIT} }}"))
     assert [write.fate for write in run.writes] == ["lost"]
     assert run.to_json()["registry"]["NODE1"]["HKLM\\SOFTWARE\\Contoso\\S"] == {"Port": 80}
 
@@ -188,7 +189,7 @@ def test_script_block_is_recognized_in_any_argument_position(where, named):
 )
 def test_dotnet_opens_local_and_remote_keys(root: str, fate: str, opened: str) -> None:
     text = f"$key = {root}.{opened}\n$key.SetValue('Port', 8080, 'DWord')"
-    run = failsim.run(failsim.runbook("change.ps1", PRINT.load(), text=text))
+    run = run_once(failsim.runbook("change.ps1", PRINT.load(), text=text))
     assert run.passed_over == ()
     assert run.writes["line 2"].fate == fate
 
@@ -233,7 +234,7 @@ def test_regex_returns_all_matches() -> None:
     ],
 )
 def test_unanalyzed_code_that_may_change_state_is_reported(text):
-    run = failsim.run(failsim.runbook("change.ps1", PRINT.load(), text=f"$x = 1\n{text}"))
+    run = run_once(failsim.runbook("change.ps1", PRINT.load(), text=f"$x = 1\n{text}"))
     (passed,) = run.passed_over
     assert passed.line == 2
     assert passed.text.split()[0] in text
@@ -252,7 +253,7 @@ def test_unanalyzed_code_that_may_change_state_is_reported(text):
 )
 def test_missing_user_input_is_reported(begin, named):
     text = f"{begin}\n{EDIT.replace('8080', '$Port')}"
-    run = failsim.run(failsim.runbook("change.ps1", PRINT.load(), text=text))
+    run = run_once(failsim.runbook("change.ps1", PRINT.load(), text=text))
     assert [(passed.line, passed.text) for passed in run.passed_over] == ([(1, named)] if named else [])
 
 
@@ -272,7 +273,7 @@ HEAD = (
 )
 def test_script_imports_the_reg_file_that_it_wrote(written):
     text = f"{HEAD}\n{written}\nif (Test-Path $f) {{ reg import $f 2>&1 | Out-Null }}"
-    run = failsim.run(failsim.runbook("change.ps1", PRINT.load(), text=text))
+    run = run_once(failsim.runbook("change.ps1", PRINT.load(), text=text))
     assert [(write.label, write.fate) for write in run.writes] == [("line 3", "kept")]
 
 
@@ -281,7 +282,7 @@ def test_remote_writes_to_both_nodes_are_kept_without_anomalies():
   $r = [Microsoft.Win32.RegistryKey]::OpenRemoteBaseKey('LocalMachine', $n)
   $r.OpenSubKey('SOFTWARE\\Contoso\\S', $true).SetValue('Port', 8080, 'DWord')
 }"""
-    run = failsim.run(failsim.runbook("change.ps1", PRINT.load(), text=text))
+    run = run_once(failsim.runbook("change.ps1", PRINT.load(), text=text))
     assert [write.fate for write in run.writes] == ["kept", "kept"]
     assert run.anomalies == ()
 
@@ -295,7 +296,7 @@ while ((Get-ClusterResource Spooler).State -ne 'Offline') {{
 }}
 $watch.Stop(); "$($watch.Elapsed)"
 """
-    run = failsim.run(failsim.runbook("change.ps1", PRINT.load(), text=text))
+    run = run_once(failsim.runbook("change.ps1", PRINT.load(), text=text))
     (write,) = run.writes
     assert (write.value, 300_000_000 < write.at < 330_000_000, run.passed_over) == ("Waited", True, ())
 
@@ -306,7 +307,7 @@ iex "`$x = 81; Set-ItemProperty HKLM:\\SOFTWARE\\Contoso\\S $name `$x"
 'Set-ItemProperty HKLM:\\SOFTWARE\\Contoso\\S Other $x' | Invoke-Expression
 Invoke-Expression (Get-Content \\\\server\\x.txt -Raw)
 Invoke-Expression 'if ('"""
-    run = failsim.run(failsim.runbook("change.ps1", PRINT.load(), text=text))
+    run = run_once(failsim.runbook("change.ps1", PRINT.load(), text=text))
     assert [(write.label, write.value, write.fate) for write in run.writes] == [
         ("line 2", "Port", "kept"),
         ("line 3", "Other", "kept"),
@@ -332,7 +333,7 @@ def test_unreached_commands_are_reported(text, lines, monkeypatch):
         monkeypatch.setattr("failsim.scripts.powershell.vm.interpreter.MOST_STEPS", 100_000)
         monkeypatch.setattr("failsim.scripts.powershell.vm.interpreter.MOST_ASKS", 200)
     text = text.replace("EDIT", "Set-ItemProperty HKLM:\\SOFTWARE\\Contoso\\S Port 7")
-    run = failsim.run(failsim.runbook("change.ps1", PRINT.load(), text=text))
+    run = run_once(failsim.runbook("change.ps1", PRINT.load(), text=text))
     assert [passed.line for passed in run.passed_over] == lines
 
 
@@ -340,7 +341,7 @@ def test_reg_export_can_be_edited_and_imported():
     text = """reg export HKLM\\SOFTWARE\\Contoso\\S C:\\s.reg /y
 (Get-Content C:\\s.reg) -replace 'dword:00000050', 'dword:00000051' | Set-Content C:\\s.reg
 reg import C:\\s.reg"""
-    run = failsim.run(failsim.runbook("change.ps1", PRINT.load(), text=text))
+    run = run_once(failsim.runbook("change.ps1", PRINT.load(), text=text))
     assert run.passed_over == ()
     (write,) = run.writes
     assert (write.why[0], write.fate) == (
@@ -358,13 +359,13 @@ reg import C:\\s.reg"""
     ],
 )
 def test_an_object_may_be_given_by_name(text):
-    run = failsim.run(failsim.runbook("change.ps1", PRINT.load(), text=f"{text}\n{EDIT}"))
+    run = run_once(failsim.runbook("change.ps1", PRINT.load(), text=f"{text}\n{EDIT}"))
     assert [write.cause for write in run.writes] == ["offline-edit"]
 
 
 def test_private_properties_are_set_by_a_table():
     text = "Get-ClusterResource Spooler | Set-ClusterParameter -Multiple @{ Address = '10.0.0.1'; ProbePort = 5 }"
-    run = failsim.run(failsim.runbook("change.ps1", PRINT.load(), text=text))
+    run = run_once(failsim.runbook("change.ps1", PRINT.load(), text=text))
     assert not run.passed_over
     assert [write.value for write in run.writes] == ["Address", "ProbePort"]
 
@@ -387,7 +388,7 @@ def test_private_properties_are_set_by_a_table():
     ],
 )
 def test_common_commands_run(text, fates):
-    run = failsim.run(failsim.runbook("change.ps1", PRINT.load(), text=text))
+    run = run_once(failsim.runbook("change.ps1", PRINT.load(), text=text))
     assert not run.passed_over
     assert [write.fate for write in run.writes] == fates
 
@@ -407,7 +408,7 @@ def test_common_commands_run(text, fates):
     ],
 )
 def test_code_that_would_not_run_is_reported(text, line, why):
-    run = failsim.run(failsim.runbook("change.ps1", PRINT.load(), text=text))
+    run = run_once(failsim.runbook("change.ps1", PRINT.load(), text=text))
     assert run.passed_over[0].line == line
     assert why in run.passed_over[0].why
 
@@ -416,9 +417,9 @@ def test_code_that_would_not_run_is_reported(text, line, why):
 def test_powershell_7_only_syntax_is_reported(text):
     """Windows PowerShell 5.1 runs nothing of such a script."""
     cluster = PRINT.load()
-    (passed,) = failsim.run(failsim.runbook("change.ps1", cluster, text=f"{text}\n{EDIT}")).passed_over
+    (passed,) = run_once(failsim.runbook("change.ps1", cluster, text=f"{text}\n{EDIT}")).passed_over
     assert "PowerShell 7" in passed.why
-    verdict = failsim.run(failsim.runbook("change.ps1", cluster, text=f"#requires -Version 7.2\n{text}\n{EDIT}"))
+    verdict = run_once(failsim.runbook("change.ps1", cluster, text=f"#requires -Version 7.2\n{text}\n{EDIT}"))
     assert not verdict.passed_over
 
 
@@ -428,7 +429,7 @@ def fates(text, **files):
     for name, content in files.items():
         (folder / f"{name}.ps1").write_text(content, encoding="utf-8")
     file = "change.ps1" if folder is None else folder / "change.ps1"
-    run = failsim.run(failsim.runbook(file, PRINT.load(), text=text))
+    run = run_once(failsim.runbook(file, PRINT.load(), text=text))
     return [write.fate for write in run.writes], [passed.line for passed in run.passed_over]
 
 

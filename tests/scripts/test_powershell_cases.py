@@ -6,6 +6,7 @@ import pytest
 
 import failsim
 from tests.scripts.sampling import with_safe_twins
+from tests.support.runs import run_once
 from tests.support.short_scripts_with_unknowns import CLUSTER, KEY, run
 
 
@@ -334,7 +335,7 @@ def test_the_rollback_of_a_batch_file_is_checked(guard, port, passed):
     edit = f"reg add HKLM\\{KEY} /v Port /t REG_DWORD /f /d"
     undo = f":undo\ncluster res Spooler /off /wait\n{edit} {port}\ncluster res Spooler /on /wait\nexit /b 1"
     text = f"{edit} 8080{guard}\nexit /b 0\n{undo}"
-    assert failsim.run(failsim.runbook("change.cmd", CLUSTER, text=text)).passed is passed
+    assert run_once(failsim.runbook("change.cmd", CLUSTER, text=text)).passed is passed
 
 
 REG = f"reg add HKLM\\{KEY} /v Name /d b /f"

@@ -7,6 +7,7 @@ from failsim.commands.cluster_names import collect_cluster_names
 from failsim.scripts.environment import ScriptEnvironment
 from failsim.scripts.lowering import predict_requests
 from tests.scripts.sampling import with_safe_twins
+from tests.support.runs import run_once
 from tests.support.two_role_checks import CLUSTER, EDIT, START, STOP, UNDO, check, cluster, shown
 
 ADD = r"reg add HKLM\SOFTWARE\App /f /v"
@@ -36,7 +37,7 @@ def predict(text):
 )
 def test_the_output_of_a_filter(command, lines):
     text = f"""{FILE}for /f "delims=" %%a in ('{command}') do {ADD} "%%a\""""
-    result = failsim.run(failsim.runbook("a.cmd", cluster(), text=text))
+    result = run_once(failsim.runbook("a.cmd", cluster(), text=text))
     assert [write.value for write in result.writes] == lines
 
 

@@ -12,6 +12,7 @@ import failsim
 from failsim.gate.config import load_config
 from failsim.history import events
 from failsim.scripts.runbook.result import ProcedureResult
+from tests.support.runs import run_once
 
 SERVICE = r"SYSTEM\CurrentControlSet\Services\CertSvc"
 KEY = rf"HKLM\{SERVICE}\Configuration"
@@ -145,7 +146,7 @@ def test_the_fix_moves_certutil_but_not_a_declared_program(search: str) -> None:
 
 def test_a_saved_scenario_keeps_the_declaration() -> None:
     scenario = failsim.runbook("a.cmd", cluster(CLUSTER), text=OFFLINE["cmd"].format("tool"), writes=WRITES)
-    assert failsim.run(failsim.loads(scenario.text)).writes["line 2"].fate == "lost"
+    assert run_once(failsim.loads(scenario.text)).writes["line 2"].fate == "lost"
 
 
 @pytest.mark.parametrize("given", ["tool", f"={KEY}", "tool=", r"tool=HKCU\SOFTWARE\X", f"reg={KEY}", f"other={KEY}"])

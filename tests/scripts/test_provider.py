@@ -5,9 +5,10 @@ from __future__ import annotations
 import pytest
 from msgspec.structs import replace
 
-from failsim import Run, run, runbook
+from failsim import Run, runbook
 from failsim.history.events import Write
 from tests.support.builder import nodes
+from tests.support.runs import run_once
 
 CLUSTER = (
     nodes("NODE1", "NODE2", profile="wsfc")
@@ -25,7 +26,7 @@ CONTROL = r"HKLM:\SYSTEM\CurrentControlSet\Control"
 
 def checked(text: str, file: str = "a.ps1", *, cases: bool = True) -> Run:
     scenario = runbook(file, CLUSTER, text=text.replace("APP", APP).replace("CONTROL", CONTROL))
-    return run(scenario if cases else replace(scenario, case=None, text=""))
+    return run_once(scenario if cases else replace(scenario, case=None, text=""))
 
 
 def fates(verdict: Run) -> list[str]:

@@ -6,6 +6,7 @@ import pytest
 
 import failsim
 from tests.library import ROOT
+from tests.support.runs import run_once
 
 CLUSTER = ROOT / "scenarios" / "offline-edit.yaml"
 KEY = r"SOFTWARE\Contoso\Spooler"
@@ -26,7 +27,7 @@ KEY = r"SOFTWARE\Contoso\Spooler"
     ],
 )
 def test_reason_and_remedy(text: str, why: str, remedy: str) -> None:
-    verdict = failsim.run(failsim.runbook("change.ps1", failsim.load(CLUSTER), text=text))
+    verdict = run_once(failsim.runbook("change.ps1", failsim.load(CLUSTER), text=text))
     first = verdict.to_json()["passed_over"][0]
     assert why in first["why"]
     assert remedy in first["remedy"]

@@ -16,6 +16,7 @@ from failsim.syntax.errors import ParseError
 from tests.scripts.alone import Alone
 from tests.scripts.sampling import sample_passes
 from tests.support.license_server import CLUSTER
+from tests.support.runs import run_once
 
 cluster = CLUSTER.load()
 
@@ -201,7 +202,7 @@ VERDICTS = [
 )
 def test_verdict(text, passed):
     text = text.replace("LOSE", LOSE).replace("SET", SET)
-    verdict = failsim.run(failsim.runbook("change.ps1", cluster, text=text))
+    verdict = run_once(failsim.runbook("change.ps1", cluster, text=text))
     assert verdict.passed is passed
     if passed is False:
         assert "offline-edit" in [write.cause for write in verdict.writes]
@@ -288,6 +289,6 @@ BACKGROUND_CHANGES = [
 def test_a_background_change_needs_a_wait(text, problem):
     text = text.replace("JOB", "$j = Start-Job { SET }").replace("SET", SET).replace("PROCESS", PROCESS)
     text = text.replace("MOVE", "Move-ClusterGroup 'License Role'").replace("RUNS", "$j.State -eq 'Running'")
-    verdict = failsim.run(failsim.runbook("change.ps1", cluster, text=text))
+    verdict = run_once(failsim.runbook("change.ps1", cluster, text=text))
     assert verdict.passed is (None if problem else True)
     assert problem in json.dumps(verdict.to_json())

@@ -4,6 +4,7 @@ import pytest
 
 import failsim
 from tests.support.license_server import CLUSTER
+from tests.support.runs import run_once
 
 SET = r"Set-ItemProperty HKLM:\SOFTWARE\Kestrel\License Seats"
 OPEN = "$s = New-PSSession LIC1; $t = New-PSSession LIC1\n"
@@ -28,7 +29,7 @@ def build_scenario(text, **how):
     ],
 )
 def test_variables_visible_to_a_remote_block(text, seats):
-    verdict = failsim.run(build_scenario(text))
+    verdict = run_once(build_scenario(text))
     assert not verdict.passed_over
     assert verdict.to_json()["registry"]["LIC2"][r"HKLM\SOFTWARE\Kestrel\License"]["Seats"] == seats
 

@@ -8,6 +8,7 @@ from tests.scripts.stored import run_without_cases
 from tests.support.clusters import PRINT
 from tests.support.clusters import PRINT_EDIT as EDIT
 from tests.support.clusters import PRINT_KEY as KEY
+from tests.support.runs import run_once
 
 REG = f"reg add HKLM\\{KEY} /v Port /t REG_DWORD /d 1 /f"
 
@@ -148,12 +149,12 @@ NEW = "HKLM\\SOFTWARE\\New"
     ],
 )
 def test_key_is_created_when_its_existence_is_unknown(file, text):
-    verdict = failsim.run(failsim.runbook(file, PRINT.load(), text=text))
+    verdict = run_once(failsim.runbook(file, PRINT.load(), text=text))
     assert not verdict.passed_over
     assert verdict.writes
 
 
 def test_script_with_an_unknown_exit_code_still_produces_json():
     text = f"reg query {NEW} /v Port\ngoto :eof\nreg add {NEW} /v Port /d 1 /f"
-    verdict = failsim.run(failsim.runbook("change.cmd", PRINT.load(), text=text))
+    verdict = run_once(failsim.runbook("change.cmd", PRINT.load(), text=text))
     assert verdict.to_json()["writes"] == []

@@ -5,6 +5,7 @@ import pytest
 import failsim
 from failsim.history.events import Write
 from tests.support.clusters import SQL_INSTANCE
+from tests.support.runs import run_once
 
 CLUSTER = (
     SQL_INSTANCE.cluster(sql_server={"checkpoints": ["MSSQLServer", "SQLServerAgent"]})
@@ -29,7 +30,7 @@ NEW_PORT = ["OAK1 IPAll TcpPort=2544"]
 
 
 def run(text):
-    return failsim.run(failsim.runbook("a.ps1", CLUSTER, text=text))
+    return run_once(failsim.runbook("a.ps1", CLUSTER, text=text))
 
 
 def writes(verdict):

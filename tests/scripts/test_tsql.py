@@ -19,6 +19,7 @@ from failsim.sql_server.instance import SqlInstance
 from failsim.sql_server.key_paths import find_mistake, resolve_key
 from failsim.syntax.tsql.compiler import compile_script
 from tests.scripts.sampling import sample_passes
+from tests.support.runs import run_once
 
 PAY = "{version: 2019, instance: PAY, network_name: PAYVS, checkpoints: [MSSQLServer, SQLServerAgent]}"
 ENGINE = r"N'HKEY_LOCAL_MACHINE', N'Software\Microsoft\MSSQLServer\MSSQLServer'"
@@ -33,7 +34,7 @@ def cluster(instances=PAY):
 
 
 def outcome(scenario):
-    verdict = failsim.run(scenario)
+    verdict = run_once(scenario)
     writes = (each for each in verdict.history if isinstance(each, Write))
     shown = ", ".join(f"{w.node} {w.value}={'-' if w.data is None else w.data.plain()}" for w in writes)
     account = "\n".join(

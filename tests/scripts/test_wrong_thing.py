@@ -7,6 +7,7 @@ from failsim.history.account import ON_EACH_NODE
 from failsim.scripts.runbook.infer import infer_guess
 from failsim.scripts.runbook.loading.infer import relative_key
 from tests.support.repository_runs import check
+from tests.support.runs import run_once
 from tests.support.short_scripts_with_unknowns import CLUSTER, KEY
 
 EDIT = f"Set-ItemProperty HKLM:\\{KEY} Port 2"
@@ -117,7 +118,7 @@ def test_only_a_static_property_of_the_process_is_harmless(tmp_path, line, passe
 )
 def test_a_setting_of_one_node_gets_a_note(tmp_path, name, line, is_noted):
     (tmp_path / name).write_text(line)
-    result = failsim.run(failsim.runbook(tmp_path / name, CLUSTER))
+    result = run_once(failsim.runbook(tmp_path / name, CLUSTER))
     assert result.passed
     assert (ON_EACH_NODE in str(result.to_json())) is is_noted
 

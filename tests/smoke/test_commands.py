@@ -14,6 +14,7 @@ import pytest
 import failsim
 from failsim.cli import main
 from tests.smoke.tables import Command, call, cluster, collected, each_row, reg_file, scenario, write_files
+from tests.support.runs import run_once
 
 OFFLINE_EDIT = """
 steps: [{do: <stop>}, {do: '<edit>', as: edit}, {do: <start>}]
@@ -92,7 +93,7 @@ def test_examples():
 def test_import():
     write_files(collected({"A/app.reg": 80, "B/app.reg": 81}))
     assert call("import collected --out imported.yaml")[0] == 0
-    assert failsim.run("imported.yaml").at("0s").registry["B"][r"HKLM\SOFTWARE\App"]["Port"] == 81
+    assert run_once("imported.yaml").at("0s").registry["B"][r"HKLM\SOFTWARE\App"]["Port"] == 81
 
 
 def test_report():
@@ -106,7 +107,7 @@ def test_report():
 
 def test_replay():
     write_files(LOSS)
-    token = failsim.run("loss.yaml", seed=1).replay
+    token = run_once("loss.yaml", seed=1).replay
     Command(f"replay {token}", 1, "Port = 81 is LOST (offline-edit)", LOST).verify()
 
 

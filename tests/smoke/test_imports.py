@@ -5,9 +5,9 @@ import json
 import pytest
 from click.testing import CliRunner
 
-import failsim
 from failsim.cli import main
 from tests.support.builder import fault
+from tests.support.runs import run_once
 
 
 @pytest.mark.parametrize(("period", "recovers"), [(600_000, True), (0xFFFFFFFF, False)])
@@ -23,5 +23,5 @@ def test_a_collected_resource_that_never_retries_stays_failed(tmp_path, period, 
     assert CliRunner().invoke(main, ["import", str(tmp_path), "--out", file]).exit_code == 0
 
     steps = [fault("fail", resource="Till", at="10s"), {"wait": "20min"}]
-    run = failsim.run({"cluster": file, "steps": steps, "expect": {"roles": {"Shop": {"online": True}}}})
+    run = run_once({"cluster": file, "steps": steps, "expect": {"roles": {"Shop": {"online": True}}}})
     assert run.passed is recovers

@@ -2,7 +2,7 @@
 
 from pathlib import Path
 
-import failsim
+from tests.support.runs import run_once
 
 FILES = {
     "cluster.yaml": "cluster: {release: 2022, nodes: [A, B, C], roles: {Shop: {service: Till}}}",
@@ -14,5 +14,5 @@ FILES = {
 def test_a_returned_vote_fails():
     for name, text in FILES.items():
         Path(name).write_text(text, "utf-8")
-    (failure,) = failsim.run("records.yaml::cluster").failures
+    (failure,) = run_once("records.yaml::cluster").failures
     assert "the voters were A, B, and are now A, B, C" in failure

@@ -31,6 +31,7 @@ from failsim.scenario.model import FaultKind
 from tests.library import ROOT
 from tests.support.code_blocks import Block, blocks
 from tests.support.readme import follow_readme
+from tests.support.runs import run_once
 
 DOCS = ROOT / "sim" / "docs"
 README = ROOT / "README.md"
@@ -165,7 +166,7 @@ def test_documented_scenario_meets_its_expectations(page: Path, number: int, tmp
     if block.text.startswith("scenario:"):
         typed(page, number, tmp_path)
         folder = (tmp_path / (block.name or "scenario.yaml")).parent
-        assert failsim.run(loads(block.text, folder=folder)).failures == ()
+        assert run_once(loads(block.text, folder=folder)).failures == ()
 
 
 @pytest.mark.parametrize(("page", "number"), of_language("python"))
@@ -218,7 +219,7 @@ def fields(document: Any) -> Iterator[str]:
 def test_every_field_of_the_json_is_explained() -> None:
     explained = set(re.findall(r"[a-z][a-z0-9_]*", (DOCS / "reference" / "json.md").read_text(encoding="utf-8")))
     scenario = failsim.load(ROOT / "scenarios" / "race-with-failover.yaml")
-    results = failsim.run(scenario), failsim.check(scenario), failsim.sweep(scenario, seeds=3)
+    results = run_once(scenario), failsim.check(scenario), failsim.sweep(scenario, seeds=3)
     for result in (*results, failsim.loss_map(scenario, "edit", "step/2")):
         assert set(fields(result.to_json())) - explained == set()
 

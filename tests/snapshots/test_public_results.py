@@ -9,6 +9,7 @@ from api_reference import ONLY_MEMBERS, read_docstrings
 from failsim.history.notes import ScenarioNote
 from tests.library import ROOT
 from tests.support.builder import nodes
+from tests.support.runs import run_once
 
 UNDOCUMENTED = {
     "Run": """application_warnings begin case_warnings diagnose diverged file find_chances find_deciding history monitor
@@ -24,7 +25,7 @@ def make_result(kind, name):
     path = f"scenarios/{name}.yaml"
     if kind == "Survival":
         return failsim.survive(path, classes="one-node")[0]
-    return failsim.run(path) if kind == "Run" else failsim.check(path)
+    return run_once(path) if kind == "Run" else failsim.check(path)
 
 
 @pytest.fixture(autouse=True)
@@ -99,5 +100,5 @@ def test_a_run_with_many_roles_and_writes_fits_a_line():
         draft = draft.role(f"Role{number}", owner="A").resource(f"Role{number}", f"Service{number}")
     edit = r"reg add HKLM\SOFTWARE\X /v Port /d 1 /f"
     steps = ({"on": "A", "do": edit, "as": f"the long label of the edit number {number}"} for number in range(12))
-    run = failsim.run(draft.steps(*steps).load())
+    run = run_once(draft.steps(*steps).load())
     assert list_long_reprs(run, run.writes, run.at("1s")) == []

@@ -8,7 +8,6 @@ import subprocess
 import sys
 from pathlib import Path
 
-import failsim
 from failsim.history.fates import Cause, Fate
 from failsim.registry import KeyPath, KeyTree, Value, write_hive, write_reg
 from failsim.report.outage_bars import list_outage_bars
@@ -16,6 +15,7 @@ from failsim.report.picture import find_opening, picture_at
 from failsim.scenario.loader import loads
 from tests.library import ROOT
 from tests.maintenance.manual_pictures import CRASH, DOCS, LOST_EDIT
+from tests.support.runs import run_once
 
 README = (ROOT / "README.md").read_text(encoding="utf-8")
 
@@ -60,7 +60,7 @@ def test_readme_link_targets_exist() -> None:
 
 def test_the_pictures_run_shows_the_old_and_the_lost_value(tmp_path: Path) -> None:
     (tmp_path / "cluster.yaml").write_text(blocks("yaml")[0], encoding="utf-8")
-    verdict = failsim.run(loads(LOST_EDIT, folder=tmp_path))
+    verdict = run_once(loads(LOST_EDIT, folder=tmp_path))
     node = picture_at(verdict, find_opening(verdict).position).nodes[0]
     value, lost = node.registry.value, node.registry.lost
     index = (DOCS / "index.md").read_text(encoding="utf-8")
@@ -69,7 +69,7 @@ def test_the_pictures_run_shows_the_old_and_the_lost_value(tmp_path: Path) -> No
 
 def test_the_outage_bars_text_matches_its_run(tmp_path: Path) -> None:
     (tmp_path / "cluster.yaml").write_text(blocks("yaml")[0], encoding="utf-8")
-    verdict = failsim.run(loads(CRASH, folder=tmp_path))
+    verdict = run_once(loads(CRASH, folder=tmp_path))
     (bar,) = list_outage_bars(verdict, verdict.estimate)
     phases = ", ".join(f"{phase} {length}" for phase, length in bar.totals)
     assert f"![{bar.label}: {bar.text} ({phases}); {bar.estimate} with unmeasured times.]" in README

@@ -5,6 +5,7 @@ import pytest
 import failsim
 from failsim.registry.unknown_text import show_unknown
 from tests.support.clusters import SQL_INSTANCE
+from tests.support.runs import run_once
 
 CLUSTER = SQL_INSTANCE.load()
 ROOT = r"SOFTWARE\Microsoft\Microsoft SQL Server\MSSQL15.PAY\MSSQLServer"
@@ -15,7 +16,7 @@ def lost(text):
     """The writes that do not survive on the passive node, which a replay from the scenario's text must also find."""
     scenario = failsim.runbook("a.ps1", CLUSTER, text=f"$k = 'HKLM:\\{ROOT}'\n{text}", on="OAK2")
     first, replayed = (
-        [(show_unknown(write.value), write.cause) for write in failsim.run(each).writes if not write.survives]
+        [(show_unknown(write.value), write.cause) for write in run_once(each).writes if not write.survives]
         for each in (scenario, failsim.loads(scenario.text))
     )
     assert first == replayed
@@ -62,7 +63,7 @@ def test_writing_back_what_was_read_loses_nothing(text):
 def test_a_write_that_no_instance_reads_does_not_pass(key, reason):
     text = "".join(f'reg add "\\\\{node}\\HKLM\\{key}" /v TcpPort /d 1500 /f\n' for node in ("OAK1", "OAK2"))
     for file in ("a.cmd", "a.txt"):
-        verdict = failsim.run(failsim.runbook(file, CLUSTER, text=text))
+        verdict = run_once(failsim.runbook(file, CLUSTER, text=text))
         assert verdict.passed is None
         assert [(each.location.line, reason in each.why) for each in verdict.unresolved] == [(1, True), (2, True)]
 
@@ -71,7 +72,7 @@ def test_a_write_that_no_instance_reads_does_not_pass(key, reason):
 def test_the_name_of_the_default_instance_is_not_its_id(subkey):
     cluster = failsim.loads("cluster:\n  nodes: [A, B]\n  sql_server: {version: 2019, network_name: SQLOAK}\n")
     text = rf'reg add "HKLM\SOFTWARE\Microsoft\Microsoft SQL Server\{subkey}" /v LoginMode /t REG_DWORD /d 2 /f'
-    (entry,) = failsim.run(failsim.runbook("a.cmd", cluster, text=text)).unresolved
+    (entry,) = run_once(failsim.runbook("a.cmd", cluster, text=text)).unresolved
     assert "has no instance id" in entry.why
 
 
@@ -84,5 +85,5 @@ def test_a_checkpoint_in_another_hive_is_refused():
 def test_a_wrong_key_in_a_query_is_reported_once():
     key = r"Software\Microsoft\MSSQLServer\MSSQLServer"
     text = f"EXEC xp_regwrite 'HKEY_LOCAL_MACHINE', '{key}', 'LoginMode', REG_DWORD, 2"
-    (entry,) = failsim.run(failsim.runbook("a.sql", CLUSTER, text=text)).unresolved
+    (entry,) = run_once(failsim.runbook("a.sql", CLUSTER, text=text)).unresolved
     assert "xp_instance_regwrite" in entry.remedy

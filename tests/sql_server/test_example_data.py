@@ -7,6 +7,7 @@ from failsim.registry import KeyPath
 from failsim.registry.placeholders import read_unknown
 from failsim.scenario.example_data import without_example_data
 from failsim.scripts.report.changes import describe_changes
+from tests.support.runs import run_once
 
 ROOT = r"SOFTWARE\Microsoft\Microsoft SQL Server\MSSQL15.PAY"
 ALL = r"MSSQLServer\SuperSocketNetLib\Tcp\IPAll"
@@ -33,7 +34,7 @@ CLUSTER = cluster()
 
 
 def run(text, on="OAK1", described=CLUSTER):
-    return failsim.run(failsim.runbook("a.ps1", described, text=text, on=on))
+    return run_once(failsim.runbook("a.ps1", described, text=text, on=on))
 
 
 @pytest.mark.parametrize(

@@ -8,6 +8,7 @@ from failsim.registry import KeyPath, Value
 from failsim.scripts.report.changes import describe_changes
 from failsim.sql_server import settings
 from tests.support.clusters import SQL_INSTANCE
+from tests.support.runs import run_once
 
 INSTANCE = """cluster:
   nodes: [OAK1, OAK2]
@@ -69,7 +70,7 @@ TOOLS = {
 
 
 def run(text, file="a.ps1", cluster=CLUSTER, **options):
-    return failsim.run(failsim.runbook(file, cluster, text=text, **options))
+    return run_once(failsim.runbook(file, cluster, text=text, **options))
 
 
 @pytest.mark.sampled(one_in=4)
@@ -97,8 +98,8 @@ def test_every_tool_makes_the_same_write(change, file, text):
 )
 def test_setting_a_default_on_the_passive_node_is_lost(text):
     scenario = failsim.runbook("a.ps1", CLUSTER, text=text, on="OAK2")
-    assert [write.cause for write in failsim.run(scenario).writes] == ["wrong-node"]
-    assert failsim.run(failsim.loads(scenario.text)).passed is False
+    assert [write.cause for write in run_once(scenario).writes] == ["wrong-node"]
+    assert run_once(failsim.loads(scenario.text)).passed is False
     assert run(text).passed
 
 

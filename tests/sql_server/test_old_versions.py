@@ -5,6 +5,7 @@ import pytest
 import failsim
 from failsim.cluster.components.health import has_health_check
 from failsim.sql_server.instance import find_instances
+from tests.support.runs import run_once
 
 
 def load(version):
@@ -38,4 +39,4 @@ def test_layout(version, instance_id, build, features, holders):
 def test_only_an_edit_on_the_owner_is_kept(version, instance_id, node, passed):
     key = rf"HKLM\SOFTWARE\Microsoft\Microsoft SQL Server\{instance_id}\MSSQLServer"
     script = f'reg add "{key}" /v LoginMode /t REG_DWORD /d 2 /f'
-    assert failsim.run(failsim.runbook("change.cmd", load(version), text=script, on=node)).passed is passed
+    assert run_once(failsim.runbook("change.cmd", load(version), text=script, on=node)).passed is passed

@@ -4,6 +4,7 @@ import pytest
 
 import failsim
 from failsim.cli.exit_codes import exit_code_for_runs
+from tests.support.runs import run_once
 from tests.support.sql_registry_write import QUERY
 from tests.support.sql_script_runs import RESTART, cluster, controlled, run, written
 
@@ -88,7 +89,7 @@ def test_included_files_are_called_from_the_main_scripts_line(tmp_path):
     (tmp_path / "a.sql").write_text("PRINT 1\n:r b.sql\n")
     (tmp_path / "b.sql").write_text("PRINT 2\nPRINT 3\n:r c.sql\n")
     (tmp_path / "c.sql").write_text("SHUTDOWN\n")
-    verdict = failsim.run(failsim.runbook(tmp_path / "a.sql", cluster("PAY")))
+    verdict = run_once(failsim.runbook(tmp_path / "a.sql", cluster("PAY")))
     assert [each.line for each in verdict.passed_over] == [2]
 
 

@@ -8,6 +8,7 @@ from failsim.cli import main
 from failsim.history.events import Write
 from tests.scripts.sampling import with_safe_twins
 from tests.support.clusters import SQL_INSTANCE
+from tests.support.runs import run_once
 
 CLUSTER = SQL_INSTANCE.load()
 SMO = "Microsoft.SqlServer.Management.Smo"
@@ -19,7 +20,7 @@ READS = f"{COMMAND}$ask.CommandText = 'SELECT 1'\n"
 
 
 def run(text):
-    return failsim.run(failsim.runbook("a.ps1", CLUSTER, text=text))
+    return run_once(failsim.runbook("a.ps1", CLUSTER, text=text))
 
 
 @pytest.mark.parametrize(

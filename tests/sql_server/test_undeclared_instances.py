@@ -6,6 +6,7 @@ import pytest
 
 import failsim
 from failsim.sql_server.instance import find_instances
+from tests.support.runs import run_once
 
 ROOT = r"SOFTWARE\Microsoft\Microsoft SQL Server\MSSQL15.CRM"
 
@@ -56,5 +57,5 @@ def test_the_groups_of_an_instance_fail_together_in_any_letter_case():
         return {name: {"resources": {name: resource}}}
 
     cluster = {"release": 2022, "nodes": ["A", "B"], "groups": role("Pay", "crm") | role("Stock", "CRM")}
-    run = failsim.run({"cluster": cluster, "steps": [{"fault": "fail", "resource": "Pay"}]})
+    run = run_once({"cluster": cluster, "steps": [{"fault": "fail", "resource": "Pay"}]})
     assert [each.online for each in run.availability.roles.values()] == [False, False]

@@ -5,6 +5,7 @@ import pytest
 import failsim
 from failsim.scripts.runbook.fix import find_correction
 from tests.support.clusters import SQL_INSTANCE
+from tests.support.runs import run_once
 
 CLUSTER = SQL_INSTANCE.load()
 ROOT = r"HKLM:\SOFTWARE\Microsoft\Microsoft SQL Server\MSSQL15.PAY\MSSQLServer"
@@ -12,7 +13,7 @@ ADDRESS = rf"{ROOT}\SuperSocketNetLib\Tcp\IP7"
 
 
 def run(text, cluster=CLUSTER):
-    return failsim.run(failsim.runbook("a.ps1", cluster, text=text))
+    return run_once(failsim.runbook("a.ps1", cluster, text=text))
 
 
 def fix(file, text, on=None):

@@ -11,6 +11,7 @@ from typing import Any
 
 import failsim
 from failsim.syntax.yaml_writer import write
+from tests.support.runs import run_once
 
 Data = dict[str, Any]
 
@@ -58,7 +59,7 @@ class Draft(Data):
         return failsim.loads(self.to_yaml())
 
     def run(self, **options: Any) -> failsim.Verdict:
-        return failsim.run(self.load(), **options)
+        return run_once(self.load(), **options)
 
 
 def nodes(*names: str, **settings: Any) -> Draft:

@@ -2,6 +2,7 @@
 
 import failsim
 from failsim.report.result_summary import summarize_run
+from tests.support.runs import run_once
 
 CRASH, FAIL = "{at: 60s, fault: crash, node: A}", "{at: 60s, fault: fail, resource: Web}"
 GLITCH = "{at: 60s, fault: partition, node: A, for: 6s}"
@@ -21,4 +22,4 @@ def scenario(cluster, steps, expect):
 
 
 def summarize(cluster, steps, expect):
-    return summarize_run(failsim.run(scenario(cluster, steps, expect)))
+    return summarize_run(run_once(scenario(cluster, steps, expect)))

@@ -4,6 +4,7 @@ from __future__ import annotations
 
 import failsim
 from failsim.judge.verdict import Verdict
+from tests.support.runs import run_once
 
 SCRIPT = "</script><script>alert(1)</script><!--<script>"
 IMAGE = "<img src=x onerror=alert(2)>"
@@ -36,7 +37,7 @@ steps:
     do: {_quoted(f'reg add "HKLM{chr(92)}{key}" /v "{SCRIPT}" /d "{IMAGE}{TURNED}" /f')}
     as: {_quoted(IMAGE)}
 """
-    return failsim.run(failsim.loads(text))
+    return run_once(failsim.loads(text))
 
 
 def _quoted(text: str) -> str:

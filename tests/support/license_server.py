@@ -5,6 +5,7 @@ from __future__ import annotations
 import failsim
 from failsim.cli.exit_codes import exit_code_for_runs
 from tests.support.builder import nodes
+from tests.support.runs import run_once
 
 CLUSTER = (
     nodes("LIC1", "LIC2", profile="wsfc")
@@ -18,7 +19,7 @@ EDIT = r"reg add HKLM\SOFTWARE\Kestrel\License /v Seats /t REG_DWORD /d 80 /f"
 def found(text: str) -> str:
     """Return `kept`, `lost`, `open` (inconclusive), or `refused: ` and the error."""
     try:
-        verdict = failsim.run(failsim.runbook("change.txt", CLUSTER.load(), text=text))
+        verdict = run_once(failsim.runbook("change.txt", CLUSTER.load(), text=text))
     except failsim.ScenarioError as error:
         return f"refused: {error}"
     if any(str(write.fate) != "kept" for write in verdict.writes):

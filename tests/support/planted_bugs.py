@@ -2,13 +2,13 @@
 
 from __future__ import annotations
 
-import failsim
 from tests.library import scenario
+from tests.support.runs import run_once
 
 
 def scenario_fails(name: str) -> bool:
     """Return whether the scenario fails an expectation or violates an invariant."""
     try:
-        return not failsim.run(scenario(name)).passed
+        return not run_once(scenario(name)).passed
     except AssertionError:
         return True

@@ -6,6 +6,7 @@ import failsim
 from tests.reference.fates import Answer, JudgedModel
 from tests.reference.recovery import RecoveryModel
 from tests.reference.timeline import Timeline, to_yaml
+from tests.support.runs import run_once
 
 
 def real(timeline: Timeline, run: failsim.Verdict) -> dict[str, list[Answer]]:
@@ -37,7 +38,7 @@ def key_of_parameter(timeline: Timeline, command: str) -> str:
 
 def differences(timeline: Timeline) -> list[str]:
     """List the differences in availability and in the fates of writes."""
-    model, run = simulated(timeline), failsim.run(failsim.loads(to_yaml(timeline)))
+    model, run = simulated(timeline), run_once(failsim.loads(to_yaml(timeline)))
     ours, theirs = real(timeline, run), model.answers_by_label()
     return model.availability.differences(run.availability) + [
         f"{label}: simulator {ours.get(label)}, reference {theirs.get(label)}"

@@ -3,6 +3,7 @@
 import failsim
 from tests.scripts.stored import run_without_cases
 from tests.support.clusters import PRINT
+from tests.support.runs import run_once
 
 KEY = "SOFTWARE\\Contoso\\S"
 CLUSTER = PRINT.cluster(profile="wsfc").key(r"SOFTWARE\Contoso\S\Leaf", A=1).load()
@@ -21,7 +22,7 @@ def expanded(text):
 
 
 def run(text, file="change.ps1", **inputs):
-    return failsim.run(failsim.runbook(file, CLUSTER, text=expanded(text), **inputs))
+    return run_once(failsim.runbook(file, CLUSTER, text=expanded(text), **inputs))
 
 
 def run_stored(text, file="change.ps1"):

@@ -4,6 +4,7 @@ import re
 
 import failsim
 from tests.support.builder import nodes
+from tests.support.runs import run_once
 
 KEY = "SOFTWARE\\Contoso\\S"
 CLUSTER = nodes("NODE1", "NODE2", profile="wsfc").checkpoint("Print", "Spooler", KEY, Port=80, Name="a").load()
@@ -21,4 +22,4 @@ SHORT = {
 def run(text):
     for short, whole in SHORT.items():
         text = re.sub(rf"\b{short}\b", whole.replace("\\", "\\\\"), text)
-    return failsim.run(failsim.runbook("change.ps1", CLUSTER, text=text))
+    return run_once(failsim.runbook("change.ps1", CLUSTER, text=text))

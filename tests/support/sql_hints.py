@@ -8,6 +8,7 @@ from msgspec.structs import replace
 
 import failsim
 from tests.support.clusters import SQL_INSTANCE
+from tests.support.runs import run_once
 
 KEY = r"SOFTWARE\Microsoft\Microsoft SQL Server\MSSQL15.PAY\MSSQLServer"
 EDIT = rf'reg add "HKLM\{KEY}" /v AuditLevel /t REG_DWORD /d 3 /f'
@@ -20,7 +21,7 @@ def cluster():
 
 def run(name, text, *, with_cases=True):
     scenario = failsim.runbook(name, cluster(), text=text)
-    return failsim.run(scenario if with_cases else replace(scenario, case=None))
+    return run_once(scenario if with_cases else replace(scenario, case=None))
 
 
 def remedies(name, text, *, with_cases=True):

@@ -5,6 +5,7 @@ from functools import cache
 import failsim
 from failsim.history.events import ProcessEnded, ProcessStarted, Write
 from tests.support.builder import nodes
+from tests.support.runs import run_once
 
 KEY = r"HKLM:\SOFTWARE\Microsoft\Microsoft SQL Server\MSSQL15.PAY\MSSQLServer"
 EDIT = f"Set-ItemProperty '{KEY}' LoginMode 2"
@@ -18,7 +19,7 @@ def cluster(instance: str):
 
 
 def run(text: str, file: str = "a.ps1", instance: str = "PAY"):
-    return failsim.run(failsim.runbook(file, cluster(instance), text=text.replace("EDIT", EDIT)))
+    return run_once(failsim.runbook(file, cluster(instance), text=text.replace("EDIT", EDIT)))
 
 
 def written(verdict) -> str:

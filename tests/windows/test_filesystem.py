@@ -6,6 +6,7 @@ import pytest
 
 import failsim
 from tests.scripts.ports import KEY, build_scenario, ports
+from tests.support.runs import run_once
 
 CLUSTER = r"""scenario: A service whose settings no checkpoint holds
 cluster:
@@ -130,13 +131,13 @@ if ((Import-Clixml C:\Temp\s).State -eq 'Online') { Set-ItemProperty HKLM:\SOFTW
 def test_clustered_disk_follows_its_group(moves, there):
     cluster = failsim.loads(CLUSTER.replace("{Service: {}}", "{'Disk S:': {type: Physical Disk}, Service: {}}"))
     text = f"{SAVED}\n{moves}\n{IMPORTED}".replace("C:", "S:")
-    assert ports(failsim.run(failsim.runbook("a.cmd", cluster, text=text)))[1] == there
+    assert ports(run_once(failsim.runbook("a.cmd", cluster, text=text)))[1] == there
 
 
 def test_a_file_beside_the_procedure_is_on_every_node(tmp_path):
     (tmp_path / "s.reg").write_text(f'Windows Registry Editor Version 5.00\n\n[{LONG}]\n"Port"=dword:51\n')
     (tmp_path / "a.cmd").write_text(f"{IMPORTED}\ncopy C:\\Temp\\s.reg C:\\Temp\\t.reg\nreg import C:\\Temp\\t.reg")
-    verdict = failsim.run(failsim.runbook(tmp_path / "a.cmd", failsim.loads(CLUSTER)))
+    verdict = run_once(failsim.runbook(tmp_path / "a.cmd", failsim.loads(CLUSTER)))
     assert verdict.passed_over == ()
     assert ports(verdict) == [81, 81]
 
@@ -151,7 +152,7 @@ def test_later_steps_see_files_saved_by_earlier_steps():
   - do: reg import C:\Temp\t.reg
     on: NODE2
 """
-    verdict = failsim.run(failsim.loads(CLUSTER + steps))
+    verdict = run_once(failsim.loads(CLUSTER + steps))
     assert ports(verdict)[1] == 81
     assert [str(write.fate) for write in verdict.writes][-2:] == ["rejected", "kept"]
 
@@ -162,7 +163,7 @@ def test_shares_of_a_down_node_are_unavailable():
   - {{fault: crash, node: NODE2}}
   - do: reg import \\NODE2\c$\s.reg
 """
-    verdict = failsim.run(failsim.loads(CLUSTER + steps))
+    verdict = run_once(failsim.loads(CLUSTER + steps))
     assert ports(verdict)[0] == 80
     assert [str(write.fate) for write in verdict.writes][1:] == ["rejected"]
 
@@ -221,7 +222,7 @@ def test_a_sentence_copies_files_and_nothing_else(sentence, there):
 def test_line_finds_a_file_written_by_another_line(makes, asks):
     edit = f"reg add {KEY} /v Port /t REG_DWORD /d 81 /f"
     found = [
-        failsim.run(failsim.loads(f"{CLUSTER}steps: {json.dumps([{'do': line} for line in lines])}"))
+        run_once(failsim.loads(f"{CLUSTER}steps: {json.dumps([{'do': line} for line in lines])}"))
         for lines in ([makes, asks.replace("EDIT", edit)], [asks.replace("EDIT", edit)])
     ]
     assert [ports(verdict)[0] for verdict in found] == [81, 80]

@@ -6,10 +6,11 @@ import json
 
 import pytest
 
-from failsim import Run, Scenario, check_procedure, loads, run, runbook
+from failsim import Run, Scenario, check_procedure, loads, runbook
 from failsim.scenario.cases import with_case
 from failsim.scripts.report.changes import describe_changes
 from tests.scripts.sampling import with_safe_twins
+from tests.support.runs import run_once
 
 _CLUSTER = r"""
 cluster:
@@ -38,7 +39,7 @@ def expand(text: str) -> str:
 
 
 def checked(text: str, cluster: Scenario = OPEN) -> Run:
-    return run(runbook("a.ps1", cluster, text=expand(text)))
+    return run_once(runbook("a.ps1", cluster, text=expand(text)))
 
 
 def result(text: str, cluster: Scenario = OPEN) -> bool | None:

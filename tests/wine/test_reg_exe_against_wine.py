@@ -19,6 +19,7 @@ from failsim.history import events
 from failsim.live.wine import Agent
 from failsim.registry import EMPTY, KeyTree, diff
 from tests import sizes
+from tests.support.runs import run_once
 from tests.wine.command_lines import CASES, FILES, HOME, START
 from tests.wine.ledger import Met, differences
 
@@ -76,7 +77,7 @@ def ours(lines: list[str], folder: Path) -> tuple[list[Answer], KeyTree]:
     while True:
         typed = [(at, line) for at, line in enumerate(lines) if at not in answers]
         try:
-            verdict = failsim.run(failsim.loads(_scenario([line for _, line in typed]), folder=folder))
+            verdict = run_once(failsim.loads(_scenario([line for _, line in typed]), folder=folder))
             break
         except failsim.ScenarioError as error:
             # The first line that cannot be read: reg.exe would have said so, and the next ones would have been typed.

@@ -8,7 +8,7 @@ from importlib.resources import files
 
 import click
 
-from failsim.api import loads, run
+from failsim.api import loads
 from failsim.cli import options, output
 from failsim.cli.output_paths import output_file
 from failsim.files import outputs
@@ -19,6 +19,7 @@ from failsim.report.console.demo import run_demo
 from failsim.report.console.terminal import console
 from failsim.report.figure_names import STORY_SUFFIXES
 from failsim.report.page import write
+from failsim.routes.runs import run_once
 
 
 @options.command(
@@ -39,7 +40,7 @@ def demo(page: str, scenario: str | None, pause: bool, figure: str | None = None
     if scenario is not None:
         output.write(scenario, _scenario().encode("utf-8"), outputs.DEMO_SCENARIO)
     if figure is not None:
-        output.write_story(figure, run(loads(_scenario())))
+        output.write_story(figure, run_once(loads(_scenario())))
 
     def side_by_side(verdicts: Mapping[str, Verdict]) -> str:
         try:
@@ -48,7 +49,7 @@ def demo(page: str, scenario: str | None, pause: bool, figure: str | None = None
             return f"{error}. To name the web page, use --page."
 
     wait = partial(click.pause, "Press any key to see the fix...") if pause else None
-    return 0 if run_demo(console(), _scenario, lambda text: run(loads(text)), side_by_side, scenario, wait) else 1
+    return 0 if run_demo(console(), _scenario, lambda text: run_once(loads(text)), side_by_side, scenario, wait) else 1
 
 
 def _scenario() -> str:

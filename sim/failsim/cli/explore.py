@@ -33,12 +33,11 @@ from failsim.explore.sampling.journal import JournalError
 from failsim.explore.sweep import SweepError
 from failsim.files import outputs
 from failsim.files.csv_text import to_csv
-from failsim.gate.known_failures import doubt_excuse, find_excuse
 from failsim.history.fates import all_survive
 from failsim.json_types import Document, JsonObject
 from failsim.judge.failures.failure import Subject
 from failsim.judge.failures.stored_failures import get_failure
-from failsim.judge.result import decide, exit_code
+from failsim.judge.result import Standard, decide, exit_code
 from failsim.judge.shown_failures import state_failure
 from failsim.judge.wording import format_count
 from failsim.limits.time_limit import Limits, check_within
@@ -54,6 +53,7 @@ from failsim.report.console.terminal import console, print_paragraph
 from failsim.report.page import exploration
 from failsim.report.result_summary import add_summary, get_summary
 from failsim.results import replay_failures, to_document
+from failsim.routes.known_failures import doubt_excuse, find_excuse
 from failsim.scenario.discovery import NOTHING_TESTED, has_events
 from failsim.scenario.model import Fault, Scenario
 from failsim.syntax.sequences import distinct
@@ -102,7 +102,7 @@ def sweep(
     With --guided, the percentages are not probabilities, and 'run --seed' does not repeat a run. Use the replay token
     instead; --json lists one for every outcome.
 
-    Exit code: 0 if every run meets the scenario's expectations, 1 if any run does not, 3 if inconclusive.
+    Exit code: 0 if no run fails, which is no proof; 1 if one does; 3 if inconclusive.
     """
     done, seeds, out = 0, settings["seeds"], settings["out"]
     advice = f"saved in {out}; run the same command to resume" if out else "use --out DIR to save progress"
@@ -176,7 +176,7 @@ def blame(
         show_blame(verdict, documents, console(), verbose=verbose)
     unfixed = [label for label, fix in fixes.items() if fix is None]
     unfixed += verdict.uncertainty.cases.more_failures if verdict.uncertainty.cases else ()
-    return exit_code(decide(failures=[*unfixed, *find_masked_writes(verdict)], unresolved=verdict.unresolved))
+    return exit_code(decide(failures=[*unfixed, *find_masked_writes(verdict)], doubts=verdict.unresolved))
 
 
 @options.command(
@@ -271,8 +271,8 @@ def check(
         stopped = result is not None and result.interrupted
         drawing = _compute_map(found, windows, policy, until, at_most, limits) if windows and not stopped else None
 
-    result = _apply_strict(result, strict)
-    drawing = _apply_strict(drawing, strict)
+    result = _apply_standard(result, strict)
+    drawing = _apply_standard(drawing, strict)
     outcomes = [outcome for outcome in (result, drawing) if outcome is not None]
     doubt = result is not None and find_excuse(found, result.failure_lines) and doubt_excuse(found, result.unfinished)
     with exit_on_run_error(found):
@@ -293,8 +293,8 @@ def check(
     return _conclude(found, outcomes, is_last=not (windows or found.has_open_cases or is_one_of_several()))
 
 
-def _apply_strict[Result: (Check, LossMap)](outcome: Result | None, strict: bool) -> Result | None:
-    return outcome.as_strict() if strict and outcome is not None else outcome
+def _apply_standard[Result: (Check, LossMap)](outcome: Result | None, strict: bool) -> Result | None:
+    return None if outcome is None else outcome.held_to(Standard.choose(strict=strict))
 
 
 def _conclude(scenario: Scenario, outcomes: list[Check | LossMap], *, is_last: bool) -> int:
@@ -441,7 +441,7 @@ def _to_json(scenario: Scenario, outcomes: list[Check | LossMap]) -> JsonObject:
     is_map_worse = exit_code(first.passed, last.passed) != exit_code(first.passed)
     worse = {key: document["map"][key] for key in ("passed", "failures", "left") if is_map_worse}
     failing = replay_failures(first) if isinstance(first, Check) else ()
-    summarized = add_summary(document | worse, scenario, first.deciding, failing, first.all_warnings)
+    summarized = add_summary(document | worse, scenario, first.deciding, failing, last if is_map_worse else first)
     summarized.update(document)
     return summarized
 

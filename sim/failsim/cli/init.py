@@ -298,7 +298,7 @@ def _print_differences(
     verbose: bool,
 ) -> None:
     """Compare the cluster with an existing suite. `applied` and `remaining`: the results of `SuiteUpdate.apply`."""
-    from failsim.gate.known_failures import format_accept_command  # noqa: PLC0415
+    from failsim.routes.known_failures import format_accept_command  # noqa: PLC0415
 
     most = None if verbose else _MAX_DIFFERENCES
     texts = drift.describe()

@@ -80,14 +80,14 @@ def live(
     # Only one alternative runs on real processes; the simulator says whether the others agree.
     uncertainty = CERTAIN
     if may_be_uncertain(loaded):
-        simulated = api.run(loaded, **settings)
+        simulated = api.run(loaded, check=False, **settings)
         uncertainty = simulated.uncertainty
         if uncertainty.cases:  # the case that the simulator shows need not be the one that ran
             failed = *map(str, simulated.failed), *uncertainty.cases.more_failures
             uncertainty = replace(uncertainty, cases=replace(uncertainty.cases, more_failures=failed))
     verdict = Verdict(done.history, file=loaded.file, uncertainty=uncertainty)
     if list_own_limits(loaded):
-        verdict.add_findings(estimate=api.run(loaded, **settings).estimate)
+        verdict.add_findings(estimate=api.run(loaded, check=False, **settings).estimate)
     if history is not None:
         write_history(history, verdict)
     if as_json:

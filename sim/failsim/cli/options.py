@@ -1,7 +1,7 @@
 """Options and scenario loading shared by the commands."""
 
 import os
-from collections.abc import Callable, Iterator, Sequence
+from collections.abc import Callable, Iterator, Mapping, Sequence
 from concurrent.futures import Executor
 from contextlib import AbstractContextManager, contextmanager, nullcontext
 from functools import partial
@@ -102,7 +102,7 @@ _jobs = partial(number, "--jobs")
 jobs = _jobs(help="Number of worker processes (default: one per CPU).")
 dask = click.option("--dask", metavar="ADDRESS", help="Run on the Dask cluster with this scheduler address.")
 jobs_searching = _jobs(help="Number of worker processes (default: 1).")
-check = flag("--check", help=FLAGS["check"])
+check = click.option("--check/--no-check", default=None, help=f"{FLAGS['check']} --no-check tries only one timing.")
 strict = flag("--strict", help=FLAGS["strict"])
 accept = click.option(
     "--accept",
@@ -241,3 +241,8 @@ class Batch:
 def exit_on_run_error(scenario: Scenario) -> AbstractContextManager[None]:
     """Turn a RunError in the block into an error message with the scenario's name, and exit."""
     return exit_on(RunError, prefix=f"{scenario.file}: ")
+
+
+def reject_idle_budget(settings: Mapping[str, object]) -> None:
+    if settings["budget"] and settings["check"] is False:
+        raise click.UsageError("--budget limits the search for other timings, so remove it or --no-check")

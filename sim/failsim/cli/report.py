@@ -22,7 +22,6 @@ from failsim.cluster.profile import Profile
 from failsim.explore.runs.executors import DaskError
 from failsim.files import outputs
 from failsim.files.csv_text import to_csv
-from failsim.gate.scenario_tests import RunSettings
 from failsim.gate.shared_options import USUAL_BUDGET
 from failsim.gate.suite import Finished, report_error, report_missing, run_suite
 from failsim.gate.suite_changes import find_changes
@@ -44,6 +43,7 @@ from failsim.report.folder import (
 )
 from failsim.report.page import comparison
 from failsim.report.suite_result import build_block
+from failsim.routes.tests import RunSettings
 from failsim.scenario.discovery import has_events
 from failsim.scenario.loader import load_variants
 from failsim.scenario.loading.sharing import without_text
@@ -57,8 +57,8 @@ INTERRUPTED = "failsim: interrupted: the reports are not complete; run the comma
 
 
 @options.command(
-    ("failsim report scenarios --strict", "run each test of a suite once"),
-    (f"failsim report scenarios --check --strict --budget {USUAL_BUDGET}", "prove or sample each test, as in CI"),
+    ("failsim report scenarios", "check each test in every timing, as in CI"),
+    ("failsim report scenarios --no-check", "run each test in only one timing"),
     ("failsim report my.yaml --out out --format markdown", "write Markdown only"),
     ("failsim report my.yaml --out out --format question", "write a quiz page"),
 )
@@ -107,17 +107,16 @@ def report(
     NAME.svg, NAME.png  figure; needs 'python -m pip install matplotlib'
 
     Ends with what changed since a suite was accepted, and what that costs. With --out, that goes to standard error, and
-    the path of each file to standard output. With --check, the reports show a timing that fails, if there is one.
+    the path of each file to standard output. The reports show a timing that fails, if there is one.
     --budget and --max-memory limit each test, and --within the whole suite. After an
     invalid file, the time limit or Ctrl-C, the finished tests still get their reports.
 
     With more than 100 tests, the pages need failsim.js and failsim.css beside them, and similar tests that pass can
     share a timeline.
 
-    Exit code: 0 if every expectation is met, 1 if one is not, 2 for invalid input, 3 if inconclusive.
+    Exit code: 0 if every test passes, 1 if one fails, 2 for invalid input, 3 if inconclusive.
     """
-    if settings["budget"] and not settings["check"]:
-        raise click.UsageError("--budget limits the search for other timings; add --check")
+    options.reject_idle_budget(settings)
     delete_summaries(Path(folder), with_junit=not forms or ReportFormat.JUNIT in forms)
     limits = Limits(within)
     context = click.get_current_context()
@@ -129,7 +128,7 @@ def report(
     reports = SpooledReports(context.with_resource(SpooledTemporaryFile(_MAX_IN_MEMORY)))  # noqa: SIM115
     with exit_on(DaskError, prefix="failsim: "), options.choose_workers(jobs, dask) as (executor, workers):
         chosen = RunSettings(is_alone=batch.is_single, **settings)
-        unselected = _list_unselected(scenarios, batch, profile) if chosen.check else ()
+        unselected = _list_unselected(scenarios, batch, profile) if chosen.searches else ()
         tests = run_suite(batch.scenarios, names, formats, chosen, limits, workers, executor, unselected)
         finished, is_interrupted = _log_tests(
             tests, len(batch.scenarios), reports, verbose or len(batch.scenarios) == 1
@@ -141,7 +140,7 @@ def report(
     advice = []
     if not is_interrupted and any(each.rendered.result.passed is None and not each.is_settled for each in results):
         alternative = ", or give each test a smaller --budget" if chosen.budget else f", or add --budget {USUAL_BUDGET}"
-        advice.append(f"Some tests ran out of time. Raise --within{alternative if chosen.check else ''}.")
+        advice.append(f"Some tests ran out of time. Raise --within{alternative if chosen.searches else ''}.")
 
     with exit_on_interrupt(INTERRUPTED):
         outcomes = [each.outcome for each in results]
@@ -269,7 +268,7 @@ def compare(
         if scenario.failure_rates and seed is None:
             fail(f"{name}: 'failure_rates' gives no faults without a seed; add --seed 1, or use 'failsim sweep'")
         with exit_on_run_error(scenario):
-            verdicts[setting] = api.run(scenario, seed=seed, policy=policy)
+            verdicts[setting] = api.run(scenario, seed=seed, policy=policy, check=False)
 
     if page is not None:
         write(page, comparison(verdicts).encode("ascii"), outputs.PAGE)

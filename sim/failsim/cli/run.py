@@ -1,4 +1,4 @@
-"""`failsim run`: runs each scenario once, and optionally writes its history, disk images and reports."""
+"""`failsim run`: judges each scenario, and optionally writes its history, disk images and reports."""
 
 from collections.abc import Sequence
 from functools import partial
@@ -7,6 +7,7 @@ from pathlib import Path
 from typing import Any
 
 import click
+from msgspec.structs import replace
 
 from failsim import api
 from failsim.cli import options, output
@@ -14,11 +15,9 @@ from failsim.cli.exit_codes import INTERNAL_ERROR, exit_code_for_runs, exit_on_i
 from failsim.cli.options import Batch, exit_on_run_error
 from failsim.cli.output_paths import output_file, output_folder
 from failsim.explore.reruns.dependencies import list_run_dependencies
-from failsim.explore.runs import open_choices
+from failsim.explore.runs.token import decode_token
 from failsim.files import outputs
 from failsim.files.writer import open_output, write_files
-from failsim.gate.known_failures import find_excuse, suggest_accepting
-from failsim.gate.scenario_tests import RunSettings, judge_scenario
 from failsim.history.jsonl import to_lines
 from failsim.json_types import JsonObject
 from failsim.report.availability.run import describe_availability
@@ -39,6 +38,7 @@ from failsim.report.last_line import mark_run
 from failsim.report.page import page as render_page
 from failsim.report.result_summary import summarize_run
 from failsim.results import Run
+from failsim.routes.tests import ReportedRun, RunSettings, judge_file
 from failsim.scenario.discovery import NOTHING_TESTED, has_events
 from failsim.scenario.model import Scenario
 from failsim.syntax.quoting import quote_path
@@ -65,6 +65,8 @@ To create scenario tests: failsim init {0} --suite"""
 @options.profile
 @options.until
 @options.strict
+@options.check
+@options.budget
 @options.flag("--verbose", help="Show every event, setting and assumption, and replay tokens.")
 @options.flag("--naive", help="Simulate every heartbeat and poll individually (slower, same result).")
 @options.flag("--json", "as_json", help="Print the result as JSON (a list for several scenarios).")
@@ -83,6 +85,8 @@ def run(
     scenarios: Sequence[str],
     profile: str | None,
     strict: bool,
+    check: bool | None,
+    budget: int | None,
     verbose: bool,
     naive: bool,
     as_json: bool,
@@ -103,9 +107,12 @@ def run(
     For a file without steps, it shows the cluster as failsim reads it: votes, roles, dependencies, checkpoints and
     timers, with a mark on each default or generated value.
 
-    Exit code 0: every expectation is met; a loss that none covers is a WARNING. 1: an expectation is not met.
-    2: invalid input. 3: inconclusive, because a line could not be analyzed.
+    A scenario passes only if, in every timing, its steps do what they say, its expectations hold, and nothing is lost
+    or left down that it does not expect. The timeline is that of the default timing, unless only another one fails.
+
+    Exit code: 0 for a pass, 1 for a failure, 2 for invalid input, 3 if inconclusive.
     """
+    options.reject_idle_budget({"budget": budget, "check": check})
     if folder is not None:
         delete_summaries(Path(folder), with_junit=True)
     batch = Batch(scenarios, profile)
@@ -121,19 +128,16 @@ def run(
 
     formats = _prepare_reports(folder, loaded)
     shows_cluster = not as_json and _are_only_clusters(loaded, several=several)
-    verdicts: list[Run] = []
-    reported: list[Run] = []
+    verdicts: list[ReportedRun] = []
     hints: set[str] = set()
 
     with exit_on_interrupt(partial(_describe_interruption, loaded, verdicts, several=several)):
         for scenario in loaded:
             with batch.continuing(scenario.file), exit_on_run_error(scenario):
-                result = api.run(scenario, naive=naive, **settings)
-                verdicts.append(result.as_strict() if strict else result)
-                verdicts[-1].expected_failure = find_excuse(scenario, verdicts[-1].failure_lines)
-                hints.add(suggest_accepting(scenario, verdicts[-1].failure_lines))
-                if folder is not None or page is not None:
-                    reported.append(judge_scenario(scenario, result, RunSettings(strict=strict)))
+                is_test = has_events(scenario) or scenario.expect.stated
+                chosen = RunSettings(check if is_test else False, strict, naive=naive, budget=budget, **settings)
+                verdicts.append(result := judge_file(scenario, chosen))
+                hints.add(result.suggest_accepting())
                 if shows_cluster:
                     ClusterOverview(scenario, console(), verbose=verbose).show(result.begin.policy)
                 if shows_cluster and _is_uneventful(verdicts[-1]):
@@ -142,12 +146,12 @@ def run(
                     show_scenario_summary(verdicts[-1], console())
 
     if images is not None:
-        _write_images(images, loaded[0], **settings)
+        _write_images(images, _pin_timing(loaded[0], verdicts[0]), **settings)
         output.report_written(images)
     if folder is not None and batch.error_code != INTERNAL_ERROR:  # the other files alone could look like a pass
-        write_reports(Path(folder), render_reports(reported, formats))
+        write_reports(Path(folder), render_reports(verdicts, formats))
         output.report_written(folder)
-    _write_files(verdicts, reported, history, page, figure)
+    _write_files(verdicts, history, page, figure)
 
     if as_json:
         documents = [_to_json(verdict) for verdict in verdicts]
@@ -157,7 +161,7 @@ def run(
             print_paragraph(console(), line, style="dim")
         print_paragraph(console(), NOTHING_TESTED, style="bold")
     elif several:
-        notes = [*filter(None, sorted(hints)), *_note_other_timings(loaded)]
+        notes = list(filter(None, sorted(hints)))
         show_total(verdicts, console(), notes, batch.invalid, verbose=verbose)
     elif guess and not output.prompt_for_guess(verdicts[0]):
         return 0
@@ -166,7 +170,7 @@ def run(
     return batch.error_code if batch.invalid else exit_code_for_runs(verdicts)
 
 
-def _describe_interruption(loaded: Sequence[Scenario], verdicts: list[Run], *, several: bool) -> str:
+def _describe_interruption(loaded: Sequence[Scenario], verdicts: Sequence[Run], *, several: bool) -> str:
     if not several:
         return f"{loaded[0].file}: interrupted: {INCOMPLETE_RUN}"
     next_one = loaded[min(len(verdicts), len(loaded) - 1)].file
@@ -205,14 +209,12 @@ def _require_empty_folder(path: str | None) -> None:
         fail(f"{path}: the folder is not empty; choose an empty or new folder")
 
 
-def _write_files(
-    verdicts: list[Run], reported: list[Run], history: str | None, page: str | None, figure: str | None
-) -> None:
+def _write_files(verdicts: Sequence[Run], history: str | None, page: str | None, figure: str | None) -> None:
     """Write the requested files that describe a single scenario."""
     if history is not None:
         output.write_history(history, verdicts[0])
     if page is not None:
-        output.write(page, render_page(reported[0]).encode("ascii"), outputs.PAGE)
+        output.write(page, render_page(verdicts[0]).encode("ascii"), outputs.PAGE)
     if figure is not None:
         output.write_story(figure, verdicts[0])
 
@@ -226,17 +228,15 @@ def _list_hints(path: str) -> list[str]:
     return NO_STEPS.format(quote_path(path)).splitlines()
 
 
-def _show_run(path: str, scenario: Scenario, run: Run, *, verbose: bool, **settings: Any) -> None:
+def _show_run(path: str, scenario: Scenario, run: ReportedRun, *, verbose: bool, **settings: Any) -> None:
     """Print the timeline and the result of the only scenario, with notes. `settings`: those of `api.run`."""
-    has_race = run.monitor.facts.has_open_timing and not scenario.scripted
-    notes = [] if run.chances or run.failures else _note_other_timings([scenario], is_open=has_race)
-    notes += filter(None, [suggest_accepting(scenario, run.failure_lines)])
+    notes = list(filter(None, [run.suggest_accepting()]))
     if verbose:
-        notes += list_run_dependencies(scenario, run, partial(api.run, **settings))
+        notes += list_run_dependencies(_pin_timing(scenario, run), run, partial(api.run, check=False, **settings))
     if not has_events(scenario):
         notes[:0] = _list_hints(path)
 
-    shows_token = verbose or settings["seed"] is not None
+    shows_token = verbose or settings["seed"] is not None or run.is_other_timing
     show_scenario(run, console(), verbose=verbose, notes=notes, token=shows_token)
     show_mark(console(), mark_run(run))
 
@@ -246,10 +246,9 @@ def _to_json(run: Run) -> JsonObject:
     return run.to_json() | ({"chances": chances} if chances else {}) | {"summary": summarize_run(run).to_json()}
 
 
-def _note_other_timings(scenarios: Sequence[Scenario], *, is_open: bool = False) -> list[str]:
-    """Return a note if the scenarios allow more timings than the one that was run. `is_open`: the run shows that."""
-    varies = is_open or any(map(open_choices.open_choice_names, scenarios))
-    return ["Other timings are possible. Use 'failsim check' to test them all."] if varies else []
+def _pin_timing(scenario: Scenario, run: Run) -> Scenario:
+    """Return the scenario whose default run is the one that is shown."""
+    return replace(scenario, choices=decode_token(run.replay, scenario).choices) if run.is_other_timing else scenario
 
 
 def _stream(name: str, scenario: Scenario, as_json: bool, **settings: Any) -> int:

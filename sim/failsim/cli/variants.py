@@ -14,7 +14,6 @@ from failsim.cli.options import Batch
 from failsim.cli.output import echo_json
 from failsim.files import outputs
 from failsim.files.writer import check_file
-from failsim.gate.known_failures import find_excuse
 from failsim.json_types import Document
 from failsim.judge.result import exit_code
 from failsim.limits.time_limit import Limits
@@ -25,6 +24,7 @@ from failsim.report.console.terminal import console, print_paragraph
 from failsim.report.expected_failure import MarkedResult, combine_marked, count_marks, count_results, name_timings
 from failsim.report.last_line import join_clauses
 from failsim.report.result_summary import Summary, get_summary
+from failsim.routes.known_failures import find_excuse
 from failsim.scenario.model import Scenario
 
 _DOCUMENTS = "failsim.variant_documents"
@@ -79,7 +79,6 @@ def each_variant(command: Callable[..., int]) -> Callable[..., int]:
             raise SystemExit(code)
         document = click.get_current_context().meta.pop(_RESULT, {})
         result = MarkedResult(_PASSED[code], find_excuse(scenario, document.get("failures", ())))
-        result = result._replace(has_unexpected_loss=bool(document) and get_summary(document).has_unexpected_loss)
         if options.get("budget") and result.counted:
             timings = name_timings(is_complete=document.get("complete"), is_sampled="sampled" in document)
             result = result._replace(timings=timings)

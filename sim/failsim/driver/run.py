@@ -55,6 +55,7 @@ from failsim.history.account import (
 )
 from failsim.history.events import FORMAT, AnyEvent
 from failsim.history.ledger import Ledger
+from failsim.history.run_facts import Ending
 from failsim.registry import EMPTY, KeyTree, physical
 from failsim.scenario.cases import EXISTS
 from failsim.scenario.model import App, At, Do, Fault, Scenario, Script, Step, explain_excess_faults
@@ -279,6 +280,7 @@ def _configure_ledger(world: World, scenario: Scenario) -> None:
         outside_hosts={number: each.node for number, each in scripts.items() if each.node not in scenario.machines},
         suppressions=scenario.suppressions,
         answers=scenario.case.answers if scenario.case else {},
+        ending=choose_ending(scenario, has_stated_end=world.settings.has_stated_end),
         stated_settings=scenario.origin.settings,
         property_defaults=scenario.cluster.defaults or None,
         initial_votes=world.cluster.votes.held,
@@ -288,6 +290,14 @@ def _configure_ledger(world: World, scenario: Scenario) -> None:
         paths=(scenario.file, scenario.origin.file),
     )
     ledger.learn(scenario_notes=scenario.notes, backup_keys=scenario.backup_keys, shadow_data=scenario.shadow_data)
+
+
+def choose_ending(scenario: Scenario, *, has_stated_end: bool = False) -> Ending:
+    if scenario.failure_rates or scenario.is_in_suite or scenario.case is not None:
+        return Ending.UNJUDGED
+    if scenario.recorded:
+        return Ending.RECORDED
+    return Ending.STATED if has_stated_end else Ending.SETTLED
 
 
 def _check_failure_rates(scenario: Scenario, until: int | None) -> None:

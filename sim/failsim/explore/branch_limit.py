@@ -2,8 +2,11 @@
 
 from dataclasses import dataclass
 
-from failsim.driver.core.budget import SEARCH_SHARE, explain_spent
+from failsim.driver.core.budget import SEARCH_SHARE, accepts_sample, explain_spent
 from failsim.explore.checker.search import SAMPLED, Progress, StopSearch
+from failsim.explore.runs.outcome import Outcome
+
+BRANCHES_AFTER_FAILURE = 300
 
 
 @dataclass
@@ -22,12 +25,32 @@ class BranchLimit:
             raise self.stop("too many branches")
 
 
+class FailureStop:
+    """Stops a search soon after its first failure. A small search still ends, so that it can say when it fails."""
+
+    def __init__(self, progress: Progress | None) -> None:
+        self._progress = progress
+        self._remaining: int | None = None
+
+    def notice(self, outcome: Outcome) -> None:
+        if outcome.failures and self._remaining is None:
+            self._remaining = BRANCHES_AFTER_FAILURE
+
+    def __call__(self, done: int, left: int) -> None:
+        if self._progress is not None:
+            self._progress(done, left)
+        if self._remaining == 0:
+            raise StopSearch("the search stopped at a failure")
+        if self._remaining is not None:
+            self._remaining -= 1
+
+
 def within_budget(progress: Progress | None, *, has_sample: bool = False) -> Progress:
     """Return a callback that also stops a search once the searches of its test have spent their share of the budget."""
 
     def watch(done: int, left: int) -> None:
         if reason := explain_spent(SEARCH_SHARE):
-            raise StopSearch(SAMPLED if has_sample else reason)
+            raise StopSearch(SAMPLED if has_sample and accepts_sample() else reason)
         if progress is not None:
             progress(done, left)
 

@@ -17,7 +17,7 @@ from __future__ import annotations
 
 from collections.abc import Sequence
 from contextlib import suppress
-from functools import cache
+from functools import cache, partial
 from typing import Any
 
 from msgspec.structs import replace
@@ -31,6 +31,7 @@ from failsim.explore.check_result import CheckedOutcome as CheckedOutcome  # noq
 from failsim.explore.check_result import CheckedWrites as CheckedWrites  # noqa: PLC0414 - a public name
 from failsim.explore.check_stages.availability import (
     UNASKED,
+    guards_roles,
     needs_one_search,
     run_availability_search,
     with_availability,
@@ -93,8 +94,8 @@ def check(
 ) -> Check:
     """Explore every schedule, on every cluster that the scenario allows.
 
-    With `only_expected`, availability is searched only if the scenario expects something of it, and the bounds of a
-    suite's test may be loose.
+    With `only_expected`, the changes and roles that no expectation covers are only sampled, and the bounds of a suite's
+    test may be loose.
     `news` receives each new outcome. After Ctrl-C or `StopSearch`, return the results so far.
     """
     if scenario.applications:
@@ -111,7 +112,7 @@ def check(
         # A procedure gets no random runs: it has many searches, and judges them by the fates of its writes.
         samples = None
         on_progress = within_budget(progress)
-        if variant.case is None and (variant.expect.stated or has_budget()):
+        if variant.case is None:
             samples = Samples(work)
             on_progress = within_budget(samples.before_long_search(progress), has_sample=True)
 
@@ -120,8 +121,10 @@ def check(
         searched = None
         checked = None
         seeks_worst = not (only_expected and needs_only_verdict(variant))
+        is_needed = variant.expect.has_availability or (not only_expected and guards_roles(variant))
+        search_roles = partial(run_availability_search, work, at_most, on_progress, is_needed=is_needed)
         if samples is not None and needs_one_search(work):
-            searched = search, stop_reason, _ = run_availability_search(work, at_most, on_progress, None, seeks_worst)
+            searched = search, stop_reason, _ = search_roles(None, seeks_worst)
             checked = searcher.reuse(work, search, stop_reason, samples)
         if checked is None:
             checked = searcher.search(work, news)
@@ -131,8 +134,8 @@ def check(
             checked = with_windows(checked, work, progress)
         # Only a procedure has a `case`. It gets the search for availability only if it expects something of it.
         if variant.expect.has_availability or not (variant.case or only_expected):
-            searched = searched or run_availability_search(work, at_most, on_progress, checked, seeks_worst)
-            checked = with_availability(checked, at_most, samples, *searched)
+            searched = searched or search_roles(checked, seeks_worst)
+            checked = with_availability(checked, at_most, samples, *searched, is_needed=is_needed)
         return checked
 
     # The search does not cover random failures. Check the rest, and say so at the end.
@@ -163,7 +166,7 @@ def check(
         if scenario.assumed_checkpoints or scenario.inferred:
             checked = with_alternatives(checked, check_variant, run_default().verdict())
     checked = replace(checked, moves=frozenset(moves))
-    checked = with_unlabeled_writes(checked, job, progress, only_losses=only_expected)
+    checked = with_unlabeled_writes(checked, job, at_most, progress, only_losses=only_expected)
     checked = with_other_findings(checked, job, run_default)
 
     if not original.failure_rates:
@@ -189,4 +192,4 @@ def summarize_runs(work: CheckJob, results: Sequence[RunResult], at_most: int) -
         count_run(tally, work, result, {})
     checked = build_result(recheck, work, RunCache(work), PartialSearch(tally, []), tally.found, at_most, None)
     writes = {label: replace(each, always=None) for label, each in checked.writes.items()}
-    return with_warnings(replace(checked, writes=writes, sampled=True, is_probed=True), results[0].verdict())
+    return with_warnings(replace(checked, writes=writes, sampled=True, is_probed=True), work, results[0])

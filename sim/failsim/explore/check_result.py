@@ -5,7 +5,7 @@ from __future__ import annotations
 from collections.abc import Callable, Mapping
 from contextlib import suppress
 from functools import cached_property, partial
-from itertools import islice
+from itertools import chain, islice
 from typing import Any
 
 from msgspec.structs import replace
@@ -24,7 +24,7 @@ from failsim.explore.reruns.assumed_settings import DURATION_KEYS
 from failsim.explore.reruns.deciding import find_deciding, rank_roles, read_examples, without_repeats
 from failsim.explore.reruns.slow_edits import SlowRun, expects_edits
 from failsim.explore.reruns.slow_end import estimate_slow_end, list_own_limits, needs_slow_end
-from failsim.explore.runs.accounts import LocatedWarning, entries_to_json
+from failsim.explore.runs.accounts import LocatedWarning, describe_unresolved, entries_to_json
 from failsim.explore.runs.deadline import OutOfTimeError, require_time
 from failsim.explore.runs.job import Timing
 from failsim.explore.runs.outcome import placeholders_to_json
@@ -32,7 +32,14 @@ from failsim.explore.runs.rerun import share_default_run
 from failsim.explore.search_result import SearchResult
 from failsim.history.account import Entries
 from failsim.history.fates import Fate
-from failsim.history.notes import ScenarioNote, ScenarioNotes, merge_notes, notes_to_json, select_warnings
+from failsim.history.notes import (
+    ScenarioNote,
+    ScenarioNotes,
+    doubts_to_json,
+    merge_notes,
+    notes_to_json,
+    select_warnings,
+)
 from failsim.history.questions import Question
 from failsim.history.temporary import TemporaryChange
 from failsim.json_types import Frozen, JsonObject
@@ -42,7 +49,7 @@ from failsim.judge.findings.warnings import list_unchecked_losses, list_unused_a
 from failsim.judge.loss_picture import LossPicture
 from failsim.judge.loss_windows.loss_window import LossWindow, list_window_notes, windows_to_json
 from failsim.judge.outages.estimate import NO_ESTIMATE, Estimate
-from failsim.judge.result import decide
+from failsim.judge.result import Standard
 from failsim.judge.shown_failures import state_failure
 from failsim.judge.wording import describe_example, format_count
 from failsim.scenario.model import Scenario
@@ -157,6 +164,12 @@ class Check(SearchResult, kw_only=True):
     unlabeled: dict[str, CheckedOutcome] = {}
     """The changes of steps without a label that do not survive in the default run or in a random one."""
 
+    warning_examples: dict[str, CheckedOutcome] = {}
+    """By the code of a warning that weighs as a failure, a schedule that has it, if one was found."""
+
+    order_notes: ScenarioNotes = ()
+    """That the order of a list decides the result, or may."""
+
     danger: FaultImpact | None = None
     """When the faults of `may:` break an expectation or cost the most downtime."""
 
@@ -212,7 +225,7 @@ class Check(SearchResult, kw_only=True):
             *read_examples(scenario, (outcome.replay for outcome in fates)),
             *(make_choice_source(scenario, seed) for seed in (None, 0, 1, 2)),
         )
-        used = self.assumed_settings if self.passed else ()
+        used = self.assumed_settings if self.meets_expectations else ()
         scope = " in a sample of timings"
         skipped = DURATION_KEYS if self.picture else ()  # it covers them
         found = find_deciding(
@@ -282,12 +295,17 @@ class Check(SearchResult, kw_only=True):
         """Repeat a small check that passed, and describe a failure. Another release can need a far larger search."""
         is_small = max(self.schedules, self.hints.branches) <= REPEATED_TIMINGS and not changed.has_open_cases
         is_same_release = changed.cluster.release == self.scenario.cluster.release
-        if not (self.passed and changed.expect.stated and is_small and is_same_release):
+        if not (self.finds_no_failure and changed.expect.stated and is_small and is_same_release):
             return None
         other = self._check_briefly(share_default_run(changed), 4 * REPEATED_TIMINGS)
-        if other.failing:
-            return f"in some timings {state_failure(next(iter(other.failing)))}"
+        if failures := (*other.failing, *other.held_to(Standard.FINDINGS).warning_lines):
+            return f"in some timings {state_failure(failures[0])}"
         return "" if other.passed and changed.tolerate is None else None  # a single run tolerates no loss
+
+    @property
+    def finds_no_failure(self) -> bool:
+        """Whether it passes, apart from any doubts."""
+        return bool(self.meets_expectations) and not self.held_to(Standard.FINDINGS).failing_warnings
 
     @property
     def complete(self) -> bool:
@@ -295,15 +313,14 @@ class Check(SearchResult, kw_only=True):
         return not (self.left or self.sampled)
 
     @property
-    def failure_lines(self) -> tuple[str, ...]:
-        """`failures` with their records (`FailureLine`). Some serializers accept only the plain `failures`."""
+    def unmet_lines(self) -> tuple[str, ...]:
         lines = []
         for line in self.failing:
             when = self.describe_when(line)
             lines.append(str(replace(get_failure(line), condition=when and f", {when}")))
         if self.uncertainty.cases:
             lines += self.uncertainty.cases.more_failures
-        return *lines, *self.strict_failures
+        return tuple(lines)
 
     def always_fails(self, line: str) -> bool:
         """Whether every timing has this failure of `failing`."""
@@ -319,24 +336,30 @@ class Check(SearchResult, kw_only=True):
         return describe_example(outcome.departures)
 
     @property
-    def all_warnings(self) -> tuple[ScenarioNote, ...]:
-        """Every warning that the scenario does not accept, each with a `code` and a `text`."""
-        fates = {label: writes.fates for label, writes in self.writes.items() if writes.has_label}
-        losses = list_unchecked_losses(self.scenario.expect, fates, self.unlabeled)
-        unused = list_unused_answers(self.scenario.origin.settings, self.questions) if self.schedules else ()
-        slow = self.estimate.warnings if needs_slow_end(self.scenario) else ()
-        return select_warnings(*self.scenario.search_notes, *self.run_warnings, *slow, *losses, *unused)
+    def undecided(self) -> tuple[str, ...]:
+        return self.left or tuple(map(describe_unresolved, self.unresolved))
 
     @property
-    def passed(self) -> bool | None:
-        """True if every schedule meets the expectations, False if one does not, None if inconclusive."""
-        failures = self.failing or self.strict_failures
-        return decide(failures=failures, unresolved=self.unresolved, incomplete=bool(self.left))
+    def found_warnings(self) -> ScenarioNotes:
+        fates = {label: writes.fates for label, writes in self.writes.items() if writes.has_label}
+        losses = list_unchecked_losses(self.scenario.expect, fates, self.unlabeled, self.uncertainty.disputed_labels)
+        unused = list_unused_answers(self.scenario.origin.settings, self.questions) if self.schedules else ()
+        return select_warnings(*self.scenario.search_notes, *self.run_warnings, *losses, *unused)
+
+    @property
+    def all_warnings(self) -> ScenarioNotes:
+        """Every warning that the scenario does not accept, each with a `code` and a `text`."""
+        slow = self.estimate.warnings if needs_slow_end(self.scenario) else ()
+        return select_warnings(*self.scenario.search_notes, *self.found_warnings, *slow)
+
+    def list_tested_assumptions(self) -> ScenarioNotes:
+        return () if self.scenario.only_detects_changes else (*self.order_notes, *self.deciding)
 
     @property
     def counterexample(self) -> str | None:
         """The replay token of the shortest failing schedule, or with a `picture`, of a typical one; else None."""
-        return next((outcome.replay for outcome in self.failing.values()), None)
+        warned = (self.warning_examples.get(note.code) for note in self.failing_warnings)
+        return next((outcome.replay for outcome in chain(self.failing.values(), warned) if outcome), None)
 
     @property
     def unjudged(self) -> tuple[str, ...]:
@@ -363,6 +386,7 @@ class Check(SearchResult, kw_only=True):
             "changes": self.scenario.expect.changes,
             "passed": self.passed,
             "failures": list(self.failures),
+            **doubts_to_json(self.conclusion.doubts),
             "counterexample": self.counterexample,
             "counterexample_departures": next((list(outcome.departures) for outcome in self.failing.values()), None),
             "bounds": self.bounds,

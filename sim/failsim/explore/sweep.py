@@ -73,6 +73,7 @@ from failsim.history.notes import (
     FEW_OUTAGES,
     ScenarioNote,
     ScenarioNotes,
+    doubts_to_json,
     make_assumption,
     make_warning,
     merge_notes,
@@ -265,7 +266,7 @@ class Sweep(SearchResult, kw_only=True):
         tokens = (*(share.replay for share in self.failing.values()), *worst, *fates)
         seeded = (make_choice_source(self.scenario, seed) for seed in range(min(self.seeds, 3)))
         examples: list[Timing] = [*read_examples(self.scenario, tokens), *seeded]
-        used = self.assumed_settings if self.passed else ()
+        used = self.assumed_settings if self.meets_expectations else ()
         found = find_deciding(self.job, examples, scope=" in a sample of runs", used=used)
         return without_repeats(found, self.estimate)
 
@@ -288,23 +289,37 @@ class Sweep(SearchResult, kw_only=True):
         return list(read_examples(changed, tokens))
 
     @property
-    def failure_lines(self) -> tuple[str, ...]:
-        """`failures` with their records (`FailureLine`). Some serializers accept only the plain `failures`."""
+    def unmet_lines(self) -> tuple[str, ...]:
         lines = []
         for failure, share in self.failed.items():
             runs = f" (in {share.count:,} of {share.runs:,} runs, first with seed {share.first_seed})"
             lines.append(str(replace(failure, condition=runs)))
-        return *lines, *self.strict_failures
+        return tuple(lines)
 
     @property
-    def all_warnings(self) -> tuple[ScenarioNote, ...]:
-        """Every warning that the scenario does not accept, each with a `code` and a `text`."""
+    def found_warnings(self) -> ScenarioNotes:
         fates = {label: writes.fates for label, writes in self.writes.items()}
         losses = list_unchecked_losses(self.scenario.expect, fates, self.unlabeled)
         roles = (each for each in self.availability.roles.items() if not is_placeholder(self.scenario, each[0]))
         rough = (make_warning(FEW_OUTAGES, name, f"{name}: {role.warning}.") for name, role in roles if role.warning)
+        return select_warnings(*self.scenario.search_notes, *self.run_warnings, *losses, *self._outage_warnings, *rough)
+
+    @cached_property
+    def _outage_warnings(self) -> ScenarioNotes:
+        """Those of the first run for each reason why a role ends down."""
+        roles = () if self.scenario.failure_rates else self.availability.roles.values()
+        tokens = distinct(share.replay for role in roles for share in role.ends_down.values())
+        runs = (self.job.rerun(self.job.pin(timing)) for timing in read_examples(self.scenario, tokens))
+        return tuple(note for run in runs for note in run.verdict().outage_warnings)
+
+    @property
+    def all_warnings(self) -> ScenarioNotes:
+        """Every warning that the scenario does not accept, each with a `code` and a `text`."""
         slow = self.estimate.warnings if needs_slow_end(self.scenario) else ()
-        return select_warnings(*self.scenario.search_notes, *self.run_warnings, *slow, *losses, *rough)
+        return select_warnings(*self.scenario.search_notes, *self.found_warnings, *slow)
+
+    def list_tested_assumptions(self) -> ScenarioNotes:
+        return () if self.scenario.only_detects_changes else self.deciding
 
     def to_json(self) -> JsonObject:
         """The document of `failsim sweep --json`."""
@@ -316,6 +331,7 @@ class Sweep(SearchResult, kw_only=True):
             "expected": self.scenario.expect.stated,
             "passed": self.passed,
             "failures": list(self.failures),
+            **doubts_to_json(self.conclusion.doubts),
             **({"left": list(self.left)} if self.left else {}),
             **({"folder_note": self.folder_note, "outdated": self.outdated} if self.folder_note else {}),
             **entries_to_json(passed_over=self.unresolved, assumptions=self.assumptions),

@@ -20,12 +20,7 @@ from failsim.driver.core.budget import use_budget
 from failsim.driver.run import RunError
 from failsim.explore.runs.executors import run_tasks
 from failsim.gate.internal_errors import describe_internal_error, print_requested_traceback
-from failsim.gate.scenario_tests import (
-    ReportedRun,
-    RunSettings,
-    build_outcome,
-    explain_result,
-)
+from failsim.gate.scenario_tests import build_outcome, explain_result
 from failsim.gate.suite_parts import Shared, SharedPart, choose_examples, judge_test, share_results
 from failsim.limits.memory_limit import measure_memory
 from failsim.limits.time_limit import Limits
@@ -33,6 +28,7 @@ from failsim.report.console.progress import log_long_check
 from failsim.report.folder import MAX_SELF_CONTAINED, RenderedRun, ReportFormat, render_missing, render_run
 from failsim.report.result_summary import summarize_run
 from failsim.report.suite_result import Outcome
+from failsim.routes.tests import ReportedRun, RunSettings
 from failsim.scenario.model import Scenario
 from failsim.scenario.times import format_time
 
@@ -83,7 +79,7 @@ def run_suite(
 
     `names`: those of their reports. `unselected`: the other tests of their files.
     """
-    shared = share_results([*scenarios, *unselected], has_search=settings.check)
+    shared = share_results([*scenarios, *unselected], has_search=settings.searches)
     name_of = {scenario.file: name for scenario, name in zip(scenarios, names, strict=True)}
     parts = {file: part for file, part in shared.items() if file in name_of and isinstance(part, SharedPart)}
     is_large = len(scenarios) > MAX_SELF_CONTAINED
@@ -101,7 +97,7 @@ def run_suite(
 
     def run(settings: RunSettings, numbers: Collection[int]) -> Generator[tuple[int, Finished]]:
         selected = list(filter(None, ([test for test in each if test.number in numbers] for each in groups.values())))
-        size = 1 if settings.check and not settings.unchecked else 1 + len(selected) // _MAX_BRIEF_TASKS
+        size = 1 if settings.searches and not settings.unchecked else 1 + len(selected) // _MAX_BRIEF_TASKS
         tasks = [partial(run_tests, [*chain(*batch)], settings) for batch in batched(selected, size, strict=False)]
         # Only a process of its own can be stopped at the time limit.
         at_once = limits.within is not None or min(jobs or 1, len(tasks)) > 1
@@ -110,7 +106,7 @@ def run_suite(
             for _, finished in results:
                 yield from finished
 
-    if limits.within is None or not settings.check or len(scenarios) < 2:
+    if limits.within is None or not settings.searches or len(scenarios) < 2:
         yield from run(settings, range(len(scenarios)))
         return
 
@@ -164,7 +160,9 @@ def _run_test(test: _Test, forms: Collection[ReportFormat], settings: RunSetting
         with limits.applied(), use_budget(settings.budget):
             result = judge_test(scenario, test.part, settings, limits, log_long_check(file))
             # Another timing may fail in a way that is not expected, and a lack of time can itself cause a warning.
-            has_failed = bool(result.failures) and not (result.strict_failures or result.expected_failure)
+            has_failed = bool(result.failures) and not (
+                (settings.strict and result.warning_lines) or result.expected_failure
+            )
             is_settled = has_failed or not (settings.unchecked or (not result.passed and limits.search_timeout()))
             doubt = result.doubt_excuse()
             if settings.unchecked and not has_failed:  # it is rendered after its proof
@@ -194,7 +192,7 @@ def _list_details(scenario: Scenario, result: ReportedRun, settings: RunSettings
     if result.expected_failure and result.failures and not settings.is_alone:
         return [summary.reason]
     details = [*(() if result.passed else explain_result(result)), *(note.short_text for note in result.deciding)]
-    if result.passed and settings.check and not scenario.check_timings:
+    if result.passed and settings.searches and not scenario.check_timings:
         details.append(result.describe_timings())
     return [*details, *(summary.estimates if result.failures else ())]
 

@@ -12,13 +12,13 @@ from pathlib import Path
 from failsim.driver.core.budget import use_budget
 from failsim.driver.run import RunError
 from failsim.explore.runs.deadline import is_out_of_time
-from failsim.gate.known_failures import format_accept_command
-from failsim.gate.scenario_tests import RunSettings, judge_scenario, with_shared_runs
 from failsim.gate.shared_options import USUAL_BUDGET
 from failsim.gate.suite_lock import LOCK_FILE, Change, Drift
 from failsim.history.notes import summarize_names
 from failsim.judge.wording import format_count, inflect
 from failsim.report.suite_result import Changes, Outcome, list_failed
+from failsim.routes.known_failures import format_accept_command
+from failsim.routes.tests import RunSettings, judge_scenario, with_shared_runs
 from failsim.scenario.loader import expand_suite_file, load_suite_test
 from failsim.scenario.loading.sharing import share, sharing
 from failsim.scenario.loading.source import Source

@@ -12,7 +12,6 @@ from typing import NamedTuple
 
 from msgspec.structs import replace
 
-from failsim.api import run
 from failsim.cluster.generation import MINUTE, SECOND
 from failsim.cluster.plan import ClusterPlan
 from failsim.cluster.profile import Window, longest
@@ -29,14 +28,15 @@ from failsim.explore.parts.influence import find_parts, find_parts_without_write
 from failsim.explore.reruns.sequence import FOR_FAILURES
 from failsim.explore.runs.rerun import RunResult, run_scenario
 from failsim.explore.samples import Samples
-from failsim.gate.known_failures import fails_anyway
-from failsim.gate.scenario_tests import ReportedRun, RunSettings, judge_scenario, with_shared_runs
 from failsim.gate.shared_options import USUAL_BUDGET
 from failsim.gate.suite_parts import find_test_part, runs_agree
 from failsim.history.events import ResourceState
 from failsim.judge.failures.stored_failures import name_failure
 from failsim.judge.outages import Outage
 from failsim.judge.verdict import Verdict
+from failsim.routes.known_failures import fails_anyway
+from failsim.routes.runs import run_once
+from failsim.routes.tests import ReportedRun, RunSettings, judge_scenario, with_shared_runs
 from failsim.scenario.cases import with_owner
 from failsim.scenario.loading.expectations import expect
 from failsim.scenario.loading.node_references import list_other_owners, resolve_node_references
@@ -128,7 +128,7 @@ class Measurer:
         key = part.key, *map(part.names.index, test.limited)
         if key not in self._alike:
             result = self._measure(test, scenario, scenario)
-            agrees = runs_agree(run(part.scenario), result.runs[0])
+            agrees = runs_agree(run_once(part.scenario), result.runs[0])
             self._alike[key] = (test, result._replace(runs=())) if agrees else None
             return result
 
@@ -147,7 +147,7 @@ class Measurer:
 
     def _measure(self, test: Test, whole: Scenario, scenario: Scenario) -> Measurement:
         """`scenario`: the whole test, or its own part."""
-        first = run(scenario)
+        first = run_once(scenario)
         result = first.as_strict()
         found: list[str] = []
         is_proven = False  # if so, CI's own search is small enough to repeat
@@ -224,7 +224,9 @@ def _has_ranges(plan: ClusterPlan) -> bool:
 def judge_as_ci(scenario: Scenario, budget: int | None) -> ReportedRun:
     """Judge a test as `report --check --strict --budget` does. Without a budget, try only one timing."""
     with use_budget(budget):
-        return judge_scenario(with_shared_runs(scenario), run(scenario), STRICT_CHECK._replace(check=bool(budget)))
+        return judge_scenario(
+            with_shared_runs(scenario), STRICT_CHECK.run(scenario), STRICT_CHECK._replace(check=bool(budget))
+        )
 
 
 def _sample_as_ci(scenario: Scenario) -> list[Verdict]:

@@ -25,12 +25,12 @@ from failsim.explore.checker.search import Progress
 from failsim.explore.parts.alike import identify_test
 from failsim.explore.parts.own import agrees, find_own_part, is_exact
 from failsim.explore.reruns.slow_end import list_own_limits
-from failsim.gate.scenario_tests import ReportedRun, RunSettings, check_test, is_large, judge_scenario, with_shared_runs
 from failsim.gate.suite_joint import JointTest, join_tests
 from failsim.judge.outages.estimate import Estimate
 from failsim.judge.verdict import Verdict
 from failsim.limits.time_limit import Limits
 from failsim.results import Check, Run
+from failsim.routes.tests import ReportedRun, RunSettings, check_test, is_large, judge_scenario, with_shared_runs
 from failsim.scenario.matrix import split_variant
 from failsim.scenario.model import Scenario
 
@@ -134,10 +134,10 @@ def judge_test(
             result = _judge_part(part, settings, limits, progress)
             if result is not None:
                 return result.as_part()
-    scenario = with_shared_runs(scenario) if settings.check else scenario
+    scenario = with_shared_runs(scenario) if settings.searches else scenario
     run = settings.run(scenario)
     proof = None
-    if isinstance(part, JointTest) and run.passed and not settings.unchecked:
+    if isinstance(part, JointTest) and run.meets_expectations and not settings.unchecked:
         with suppress(RunError):
             proof = _prove(part, part.scenario, settings, limits, progress)
     if proof is not None and proof.sampled and settings.budget:  # leave its reruns no more than its own search would
@@ -152,7 +152,7 @@ def _prove(
     with use_budget(settings.budget):
         if shared.proof is None:
             shared.proof = check_test(with_shared_runs(test), settings, limits, progress)
-        return shared.proof if shared.proof.passed and not shared.proof.all_warnings else None
+        return shared.proof if shared.proof.meets_expectations and not shared.proof.all_warnings else None
 
 
 def _judge_part(
@@ -168,14 +168,14 @@ def _judge_part(
         return None
 
     # With limits of its own, a test's estimate can cause a warning, so it is more than an explanation.
-    if run.passed and not (settings.unchecked or list_own_limits(scenario)):
+    if run.meets_expectations and not (settings.unchecked or list_own_limits(scenario)):
         if alike.explained is None:
             alike.explained = run_first()
         with use_budget(settings.budget):
             _share_reruns(alike.explained, run, part)
 
     proof = None
-    if settings.check and not (settings.unchecked or run.failures or run.all_warnings):
+    if settings.searches and not (settings.unchecked or run.failures or run.all_warnings):
         proof = _prove(alike, alike.part.scenario, settings, limits, progress)
         if proof is None:
             return None

@@ -21,13 +21,13 @@ from failsim.driver.run import RunError
 from failsim.explore.reruns.slow_end import list_own_limits
 from failsim.files.scenario_files import list_yaml_files
 from failsim.files.text import collapse_spaces
-from failsim.gate.known_failures import fails_anyway
 from failsim.gate.starter_suite import list_outdated, read_templates
 from failsim.gate.suite_limits import Measurement, Measurer, judge_as_ci
 from failsim.gate.suite_renames import find_renames, rename_rows
 from failsim.gate.suite_weaknesses import Weakness, explain_failure, find_weaknesses
 from failsim.judge.failures.stored_failures import get_failure, name_failure
 from failsim.judge.wording import format_count
+from failsim.routes.known_failures import fails_anyway
 from failsim.scenario.discovery import load_discovered
 from failsim.scenario.loader import expand_suite_file, load_suite_test
 from failsim.scenario.loading.source import Source

@@ -13,7 +13,7 @@ from typing import Any, Unpack
 
 from msgspec.structs import replace
 
-from failsim.api import ScenarioOrPath, as_scenario, run
+from failsim.api import ScenarioOrPath, as_scenario
 from failsim.checkpoint.policy import Policy
 from failsim.cluster.profile import Profile
 from failsim.declarations.faults import FaultKind
@@ -40,8 +40,10 @@ from failsim.history import events
 from failsim.history.expect import Expect, Invariant
 from failsim.history.service_state import ServiceState
 from failsim.json_types import JsonObject
+from failsim.judge.result import Standard
 from failsim.registry import EMPTY, physical
 from failsim.results import Run
+from failsim.routes.runs import run_once
 from failsim.scenario.loader import NO_FILE
 from failsim.scenario.loading.dictionaries import to_plain
 from failsim.scenario.loading.expectations import expect as load_expectations
@@ -423,10 +425,11 @@ class Simulation:
         finished = RunResult(history=history, monitor=monitor, taken=taken)
         adviser = Adviser(scenario, taken, policy, None)
         uncertainty = judge_run(finished, Job(scenario))
-        result = Run(history, lambda: run(scenario).replay, "", None, adviser, monitor, uncertainty)
+        result = Run(history, lambda: run_once(scenario).replay, "", None, adviser, monitor, uncertainty)
+        result.standard = Standard.FINDINGS
         result.add_findings(application_warnings=self._session.findings.list_warnings(result))
         if monitor.facts.has_open_timing:
-            result.find_chances = lambda: run(scenario).chances
+            result.find_chances = lambda: run_once(scenario).chances
         return result
 
     def _load_expectations(self, expect: Mapping[str, Any]) -> Expect:

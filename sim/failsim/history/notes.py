@@ -10,7 +10,7 @@ from msgspec.structs import astuple, replace
 from failsim.history.events import AnyEvent, Command, DataMovement, ForcedFailover
 from failsim.json_types import Frozen, JsonObject
 from failsim.registry import Win32
-from failsim.syntax.note_wording import Label, NoteParts, read_stored_note
+from failsim.syntax.note_wording import Label, NoteParts, Weight, read_stored_note
 from failsim.syntax.sequences import distinct
 
 MAX_LISTED = 10
@@ -45,17 +45,21 @@ UNSHARED_FILE = "unshared-file"
 LEAKED_STATE = "leaked-state"
 FAILED_ASSERT = "failed-assert"
 
-WARNING_CODES = (
-    *(AMBIGUOUS_INPUT, IGNORED_SETTING, RISKY_SETTING, INEFFECTIVE_FAULT, POSSIBLE_DATA_LOSS, RESYNCHRONIZING),
-    *(REJECTED_COMMAND, SCRIPT_ERROR, UNCHECKED_LOSS, UNCHECKED_OUTAGE, FEW_OUTAGES, IGNORED_STATE),
-    *(EARLY_CHECK, UNINTENDED_ERROR),
-    *(ABNORMAL_EXIT, FAILED_ASSERT, UNPROTECTED_STATE, REVERTED_CHANGE, UNSHARED_FILE, LEAKED_STATE),
-    MISSING_DEPENDENCY,
-    UNMEASURED_DURATION,
-    *("checkpoint-removed", "invalid-value", "likely-typo", "not-reached", "stale-overwrite", "type-change"),
-    *("unverified-copy", CLUSTER_SERVICE_DISABLED, MISSING_ON_REPLICA),
-)
-"""The codes of the notes that fail `--strict`. The last two rows have rule ids that `runbook` also reports."""
+WARNING_CODES = {
+    **dict.fromkeys((REJECTED_COMMAND, SCRIPT_ERROR, UNINTENDED_ERROR, EARLY_CHECK), Weight.FAILURE),
+    **dict.fromkeys((UNCHECKED_LOSS, UNCHECKED_OUTAGE, POSSIBLE_DATA_LOSS), Weight.FAILURE),
+    **dict.fromkeys(("checkpoint-removed", "invalid-value", "stale-overwrite"), Weight.FAILURE),
+    **dict.fromkeys((CLUSTER_SERVICE_DISABLED, MISSING_ON_REPLICA), Weight.FAILURE),
+    **dict.fromkeys((UNMEASURED_DURATION, RESYNCHRONIZING, IGNORED_STATE, INEFFECTIVE_FAULT), Weight.DOUBT),
+    **dict.fromkeys((AMBIGUOUS_INPUT, "likely-typo", "not-reached", "unverified-copy"), Weight.DOUBT),
+    **dict.fromkeys((IGNORED_SETTING, RISKY_SETTING, FEW_OUTAGES, "type-change"), Weight.NOTE),
+    **dict.fromkeys((ABNORMAL_EXIT, FAILED_ASSERT, UNPROTECTED_STATE, REVERTED_CHANGE), Weight.NOTE),
+    **dict.fromkeys((UNSHARED_FILE, LEAKED_STATE, MISSING_DEPENDENCY), Weight.NOTE),
+}
+"""The usual weight of each kind of warning. Those in quotes are rule ids that `runbook` also reports."""
+
+TIMINGS = "timings"
+"""The code of the note that says which timings a report has tried."""
 
 ACCEPTED_WARNING = "accepted-warning"
 """The code of the note for an entry of `accept_warnings:`. Its key is the accepted code."""
@@ -137,6 +141,11 @@ class ScenarioNote(Frozen, omit_defaults=True):
         return self.code in WARNING_CODES
 
     @property
+    def weight(self) -> Weight:
+        """What it does to a result. An assumption is a doubt only if another usual value has failed."""
+        return self.parts.weight or WARNING_CODES.get(self.code, Weight.NOTE)
+
+    @property
     def message(self) -> str:
         """The text of a warning without its prefix."""
         return self.parts.describe(labeled=self.parts.label is not Label.WARNING)
@@ -154,8 +163,8 @@ def make_note(code: str, key: str, parts: NoteParts, line: int = 0) -> ScenarioN
     return ScenarioNote(code, key, line, parts.describe(), parts.describe(brief=True) if is_brief else "", parts)
 
 
-def make_warning(code: str, key: str, message: str, line: int = 0) -> ScenarioNote:
-    return make_note(code, key, NoteParts(Label.WARNING, message), line)
+def make_warning(code: str, key: str, message: str, line: int = 0, *, weight: Weight | None = None) -> ScenarioNote:
+    return make_note(code, key, NoteParts(Label.WARNING, message, weight=weight), line)
 
 
 def warn_of_setting(key: str, problem: str, fix: str, *roles: str) -> ScenarioNote:
@@ -164,7 +173,7 @@ def warn_of_setting(key: str, problem: str, fix: str, *roles: str) -> ScenarioNo
 
 def make_step_warning(code: str, step: int, statement: str, **parts: str) -> ScenarioNote:
     place = f"step {step}"
-    return make_note(code, place, NoteParts(Label.WARNING, statement, place=place, roles=(), **parts))
+    return make_note(code, place, NoteParts(Label.WARNING, statement, place=place, roles=(), weight=None, **parts))
 
 
 def make_assumption(key: str, statement: str, *, is_shown: bool = True, label: Label = Label.ASSUMED) -> ScenarioNote:
@@ -246,6 +255,10 @@ def list_replica_notes(history: Iterable[AnyEvent], has_replicas: Mapping[str, b
                     "synchronized and not suspended. Otherwise, and after forced quorum, it must be forced."
                 )
                 yield make_note("rejected-failover", _REPLICAS, NoteParts(Label.NOTE, text))
+
+
+def doubts_to_json(doubts: ScenarioNotes) -> JsonObject:
+    return {"doubts": [doubt.to_json() for doubt in doubts]} if doubts else {}
 
 
 def notes_to_json(notes: Iterable[ScenarioNote], warnings: Iterable[ScenarioNote] = ()) -> JsonObject:

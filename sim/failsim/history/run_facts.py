@@ -11,6 +11,7 @@ To add a fact, add a field with a default to `RunFacts`. It is then part of the 
 """
 
 from collections.abc import Mapping
+from enum import StrEnum
 from typing import Any
 
 from failsim.history.account import Entry, Location, Statement, Suppression
@@ -28,6 +29,15 @@ from failsim.registry import KeyPath
 
 InitialVotes = tuple[frozenset[str], bool]
 """The nodes that have a vote at the start, and whether the witness has one."""
+
+
+class Ending(StrEnum):
+    """How the end of a run was chosen, which says what it means that a role is down then."""
+
+    SETTLED = "settled"  # nothing is under way any more
+    STATED = "stated"  # by `until`
+    RECORDED = "recorded"  # a Python test has asked for the result
+    UNJUDGED = "unjudged"  # it has random failures, or is a generated test or a procedure, which have their own rules
 
 
 class RunSetup(Frozen, kw_only=True):
@@ -53,6 +63,8 @@ class RunSetup(Frozen, kw_only=True):
 
     answers: Mapping[str, str] = {}
     """The answers of the run's case."""
+
+    ending: Ending = Ending.SETTLED
 
     stated_settings: tuple[tuple[str, int], ...] = ()
     """Each setting that the scenario states, and its line."""

@@ -21,7 +21,7 @@ from msgspec import to_builtins
 from msgspec.structs import replace
 
 from failsim.declarations.resource_types import service_of
-from failsim.declarations.risks import Risk
+from failsim.declarations.risks import Risk, Urgency
 from failsim.declarations.service_values import SERVICES, blocks_cluster_service
 from failsim.history import events
 from failsim.inventory.archive import COLLECT_HINT
@@ -38,10 +38,11 @@ from failsim.inventory.reader import read_cluster
 from failsim.inventory.replicas import find_replicas, list_gaps, list_groups, list_keys, with_replicas
 from failsim.inventory.sql_instances import engines, instance_roots, node_keys
 from failsim.json_types import Frozen, JsonObject
+from failsim.judge.conclusion import Concluded, Conclusion
 from failsim.judge.fixes.command_line import QuotedArgument
 from failsim.judge.fixes.node_identity import classify_value, is_expected_to_differ
 from failsim.judge.fixes.suggested_cluster_commands import CommandWriter
-from failsim.judge.result import Result, decide, exit_code, warn_of_truth_test
+from failsim.judge.result import exit_code
 from failsim.judge.wording import RESULT_WORDS
 from failsim.registry import EMPTY, ChangeKind, KeyPath, KeyTree, Type, Value, as_typed, diff, upcase
 from failsim.registry.masks import get_mask, is_from_collector, suggest_show
@@ -146,16 +147,16 @@ class Coverage(Frozen):
         }
 
 
-class Audit(Frozen):
+class Audit(Frozen, Concluded):
     """The result of an audit: the findings, the keys that checkpoints cover, and anything that could not be checked.
 
     `inconclusive`: the gaps that could hide an edit: nodes or checkpointed keys that were not read, and exports of one
     node that disagree. A skipped review is one too. `baselined`: the findings that a baseline accepts, or None without
     a baseline. `fixed`: the baseline's findings that no longer occur.
 
-    `risks`: the current faults, risks and margins, ranked. `unreviewed`: why that list may be incomplete. Both affect
-    the result only if `is_strict`. `has_keys`: whether any registry key was collected. `edits`: when a new edit
-    would be lost.
+    `risks`: the current faults, risks and margins, ranked. `unreviewed`: why that list may be incomplete. Apart from
+    current faults, both affect the result only if `is_strict`. `has_keys`: whether any registry key was collected.
+    `edits`: when a new edit would be lost.
     """
 
     cluster: str
@@ -173,26 +174,21 @@ class Audit(Frozen):
     edits: tuple[str, ...] = ()
 
     @property
-    def passed(self) -> Result:
-        """False for an `edited` or `missing` finding, None for other findings or incomplete data, and else True."""
-        failing = [finding for finding in self.findings if finding.kind in FAILING]
-        if self.is_strict and any(risk.fails_strict for risk in self.risks):
-            return False
-        return decide(failures=failing, unresolved=self.reasons, incomplete=bool(self.inconclusive))
+    def conclusion(self) -> Conclusion:
+        """An `edited` or `missing` finding and a current fault fail. Other findings and gaps rule out a pass."""
+        failures = [finding.why for finding in self.findings if finding.kind in FAILING]
+        failures += (risk.text for risk in self.risks if self.fails(risk))
+        unresolved = [finding.why for finding in self.findings if finding.kind not in FAILING]
+        unresolved += (*self.inconclusive, *(self.unreviewed if self.is_strict else ()))
+        return Conclusion(failures=tuple(failures), unresolved=tuple(unresolved))
 
-    def __bool__(self) -> bool:
-        return warn_of_truth_test(self)
+    def fails(self, risk: Risk) -> bool:
+        return risk.fails_strict and (self.is_strict or risk.urgency is Urgency.NOW)
 
     @property
     def exit_code(self) -> int:
         """0 (pass), 1 (fail) or 3 (inconclusive)."""
         return exit_code(self.passed)
-
-    @property
-    def reasons(self) -> tuple[str, ...]:
-        """Why the result is not PASS: one line for each finding and each gap in the data. Empty for PASS."""
-        strict = (*(risk.text for risk in self.risks if risk.fails_strict), *self.unreviewed) if self.is_strict else ()
-        return (*(finding.why for finding in self.findings), *self.inconclusive, *strict)
 
     @property
     def masked(self) -> tuple[str, ...]:

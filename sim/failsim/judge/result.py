@@ -1,32 +1,43 @@
-"""The one rule that decides a result, for a run, a check, a sweep and a map, and its exit code.
+"""The one rule that decides a result, and its exit code. A result is True (pass), False (fail) or None (inconclusive).
 
-A result is True (pass), False (fail) or None (inconclusive).
+A file passes only if, in every timing that it allows, its steps do what they say, its expectations hold, and nothing is
+lost or left down that it does not expect.
 """
 
-import warnings
 from collections.abc import Sized
+from enum import Enum, auto
 
 Result = bool | None
 
 
-def decide(*, failures: Sized, unresolved: Sized, incomplete: bool = False) -> Result:
-    """Fail if anything failed. Otherwise pass only if every command is accounted for and the search is complete."""
+class Standard(Enum):
+    """What counts against a result."""
+
+    EXPECTATIONS = auto()
+    """Only the stated expectations. It is for the runs and searches that failsim makes for its own questions."""
+
+    FINDINGS = auto()
+    """Also what failsim has found, by the weight of each warning and assumption. Users get this by default."""
+
+    STRICT = auto()
+    """Every warning is a failure, as with `--strict`."""
+
+    @classmethod
+    def choose(cls, *, strict: bool) -> Standard:
+        return cls.STRICT if strict else cls.FINDINGS
+
+
+def decide(*, failures: Sized, doubts: Sized) -> Result:
+    """Fail if anything failed. Otherwise, pass only if nothing is in doubt."""
     if len(failures):
         return False
-    return None if len(unresolved) or incomplete else True
-
-
-def warn_of_truth_test(result: object) -> bool:
-    """The `__bool__` of every result class. A result has always been true, even if it failed, so that stays."""
-    name = type(result).__name__
-    message = f"this {name} object is always true, even if it failed; test its '.passed' instead"
-    warnings.warn(message, UserWarning, stacklevel=3)
-    return True
+    return None if len(doubts) else True
 
 
 def combine_results(*results: Result) -> Result:
     """The result of several runs or checks together: the worst of them."""
-    return decide(failures=[each for each in results if each is False], unresolved=(), incomplete=None in results)
+    failures = [each for each in results if each is False]
+    return decide(failures=failures, doubts=[each for each in results if each is None])
 
 
 def exit_code(*results: Result) -> int:

@@ -106,7 +106,9 @@ def _state_finding(failure: Failure, verdict: Verdict | None, trigger: str) -> s
         return state_write(verdict, write) + wanted
     if failure.finding is Found.REJECTION:
         return f"{failure.detail} fails with {failure.found}"
-    if failure.kind in (Wanted.OTHER, Wanted.COMPLETION, Wanted.NO_WARNING, Wanted.NO_ANOMALY):
+    if failure.kind is Wanted.NO_WARNING:
+        return convert_long_times(failure.detail).removesuffix(".")
+    if failure.kind in (Wanted.OTHER, Wanted.COMPLETION, Wanted.NO_ANOMALY):
         is_named = failure.subject in (Subject.WRITES, Subject.ROLES, Subject.COMMANDS)
         return convert_long_times(str(replace(failure, subject=Subject.STEPS, name=failure.name if is_named else "")))
 

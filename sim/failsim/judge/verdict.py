@@ -33,16 +33,17 @@ from failsim.history.fates import LOSSES, Cause, Fate, join_fates
 from failsim.history.jsonl import digest
 from failsim.history.notes import (
     MAX_LISTED,
-    ScenarioNote,
     ScenarioNotes,
+    doubts_to_json,
     list_replica_notes,
     make_step_warning,
     notes_to_json,
     select_warnings,
 )
 from failsim.json_types import JsonObject
+from failsim.judge.conclusion import ScenarioResult
 from failsim.judge.failures.expectations import availability_failures, failures
-from failsim.judge.failures.failure import Failure, Subject, fail_warnings
+from failsim.judge.failures.failure import Failure, Subject
 from failsim.judge.failures.step_checks import list_early_checks, list_unintended_errors
 from failsim.judge.failures.uncertainty import CERTAIN, Uncertainty
 from failsim.judge.fates.application_writes import Overwrite, find_overwrites
@@ -58,6 +59,7 @@ from failsim.judge.findings.lost_settings import (
     find_unverified_copies,
     list_lost_settings,
 )
+from failsim.judge.findings.outages import list_unexpected_outages
 from failsim.judge.findings.warnings import (
     find_removal_warnings,
     find_write_warnings,
@@ -73,7 +75,7 @@ from failsim.judge.later_findings import NO_FINDINGS, LaterFindings, attach_find
 from failsim.judge.outages import Outage
 from failsim.judge.outages.availability import Availability, derive_availability
 from failsim.judge.outages.estimate import Estimate
-from failsim.judge.result import decide, warn_of_truth_test
+from failsim.judge.result import Standard
 from failsim.judge.rule_ids import CHECKPOINT_REMOVED, STALE_OVERWRITE, UNVERIFIED_COPY
 from failsim.judge.tracking.anomaly_state import Anomaly
 from failsim.judge.tracking.history_index import HistoryIndex
@@ -94,7 +96,7 @@ ADVISED = (Fate.LOST, Fate.STRANDED, Fate.UNPROTECTED, Fate.UNKNOWN)
 """The fates for which a fix is suggested."""
 
 
-class Verdict:
+class Verdict(ScenarioResult):
     """The result of one run, computed from its history of events.
 
     Details:
@@ -114,7 +116,7 @@ class Verdict:
         monitor: Monitor | None = None,
         uncertainty: Uncertainty = CERTAIN,
     ) -> None:
-        self.strict_failures: tuple[str, ...] = ()
+        self.standard = Standard.FINDINGS if monitor is None else Standard.EXPECTATIONS
         self.history = tuple(history)
         self._replay = replay
         self._adviser = adviser
@@ -258,16 +260,10 @@ class Verdict:
         return {name: role.outages for name, role in self.availability.roles.items()}
 
     @property
-    def failures(self) -> tuple[str, ...]:
-        """One line of text for each expectation that is not met."""
-        return tuple(map(str, self.failure_lines))
-
-    @property
-    def failure_lines(self) -> tuple[str, ...]:
-        """The same lines with their records (`FailureLine`). Some serializers accept only the plain `failures`."""
+    def unmet_lines(self) -> tuple[str, ...]:
         cases = self.uncertainty.cases
         more = cases.more_failures if cases else ()
-        return distinct((*map(str, self.failed), *more, *self.strict_failures))
+        return distinct((*map(str, self.failed), *more))
 
     @cached_property
     def failed(self) -> tuple[Failure, ...]:
@@ -291,22 +287,32 @@ class Verdict:
         return not omits_steps and self.uncertainty.is_certain(str(failure))
 
     @property
-    def all_warnings(self) -> tuple[ScenarioNote, ...]:
+    def all_warnings(self) -> ScenarioNotes:
         """Every warning that the scenario does not accept, each with a `code` and a `text`."""
+        return select_warnings(*self.scenario_notes, *self.found_warnings, *self._saved_estimate.warnings)
+
+    @property
+    def found_warnings(self) -> ScenarioNotes:
         return select_warnings(
             *self.scenario_notes,
             *self.application_warnings,
-            *self._saved_estimate.warnings,
             *(self.step_warnings if self.case_warnings is None else self.case_warnings),
             *list_unreached(self.monitor, self.not_reached),
             *self.loss_warnings,
+            *self.outage_warnings,
         )
+
+    @cached_property
+    def outage_warnings(self) -> ScenarioNotes:
+        """A warning for each role that is left down, unless the scenario expects or intends that."""
+        return tuple(list_unexpected_outages(self.history, self.monitor, lambda: self.availability))
 
     @property
     def loss_warnings(self) -> ScenarioNotes:
         """A warning for each step whose changes do not survive, unless `expect:` covers it."""
         fates = {label: [join_fates(dict(judged))] for label, judged in self.fates.items()}
-        return tuple(list_unchecked_losses(self.begin.expect, fates, self.unlabeled_losses))
+        disputed = self.uncertainty.disputed_labels
+        return tuple(list_unchecked_losses(self.begin.expect, fates, self.unlabeled_losses, disputed))
 
     @cached_property
     def step_warnings(self) -> ScenarioNotes:
@@ -342,8 +348,10 @@ class Verdict:
         if all(monitor.commands[record.event.command].label for record in monitor.records.values()):
             return ()  # spares a sweep the cost of explaining each write
         lost = (write for write in self.listed_writes if write.label is None and not write.survives)
-        fates = {self.describe_unlabeled(write): write.fate for write in lost}
-        return tuple(with_arguments(line, fate=fate) for line, fate in fates.items())
+        lines = {self.describe_unlabeled(write): write for write in lost}
+        return tuple(
+            with_arguments(line, fate=write.fate, step=self.name_source(write.id)) for line, write in lines.items()
+        )
 
     def describe_unlabeled(self, write: WriteVerdict) -> str:
         """The line of `unlabeled_losses` for this write."""
@@ -353,21 +361,25 @@ class Verdict:
     """Why the scenario is known to fail. Only a test runner sets it, and it never changes `passed`."""
 
     timings = ""
-    """How a test runner with a budget has covered the other timings: `proved` or `sampled`. Empty for a failure."""
+    """How the other timings were covered: `proved`, `sampled` or `one timing`. Empty for an unfinished search."""
+
+    is_other_timing = False
+    """Whether this run is shown because it fails, although the default timing does not."""
+
+    @property
+    def window(self) -> str:
+        """For such a run, the times at which its change is lost, as a sentence, if they are known."""
+        return ""
+
+    def held_to(self, standard: Standard) -> Self:
+        """Return a copy that is judged by this standard."""
+        held = copy(self)
+        held.standard = standard
+        return held
 
     def as_strict(self) -> Self:
         """Return a copy in which each of `all_warnings` is also a failure, as with `--strict`."""
-        strict = copy(self)
-        strict.strict_failures = fail_warnings(self.all_warnings, advice=not self.failed)
-        return strict
-
-    def __bool__(self) -> bool:
-        return warn_of_truth_test(self)
-
-    @property
-    def passed(self) -> bool | None:
-        """True for a pass, False for a failure, and None if nothing failed but a line could not be analyzed."""
-        return decide(failures=self.failures, unresolved=self.unresolved)
+        return self.held_to(Standard.STRICT)
 
     @property
     def ended_at(self) -> int:
@@ -507,6 +519,7 @@ class Verdict:
             "ended_at": self.ended_at / 1_000_000,
             "passed": self.passed,
             "failures": list(self.failures),
+            **doubts_to_json(self.conclusion.doubts),
             "writes": [write.to_json() for write in self.writes],
             "anomalies": [
                 {

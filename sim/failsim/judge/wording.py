@@ -20,11 +20,6 @@ MAX_QUOTED = 24
 """A longer value is not part of the name of its change."""
 
 
-def name_result(passed: bool | None, *, has_unexpected_loss: bool = False) -> str:
-    """A loss that no expectation covers cannot fail, but must not read as a pass."""
-    return "WARNING" if passed and has_unexpected_loss else RESULT_WORDS[passed]
-
-
 def format_count(number: int, noun: str) -> str:
     """A number with its noun, such as `1 line` or `1,200 lines`."""
     return f"{number:,} {noun}" if number == 1 else f"{number:,} {noun}s"

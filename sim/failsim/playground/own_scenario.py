@@ -8,12 +8,10 @@ import re
 from collections.abc import Iterator, Sequence
 from typing import NamedTuple
 
-from failsim.api import run
 from failsim.cluster.generation import SECOND
 from failsim.driver.core.choices import QUORUM_SUBJECTS
 from failsim.explore.branch_limit import BranchLimit
 from failsim.explore.runs.rerun import run_scenario
-from failsim.gate.scenario_tests import judge_scenario
 from failsim.gate.suite_limits import STRICT_CHECK, add_margin, sample_slow_runs
 from failsim.history.events import ResourceState
 from failsim.history.notes import ScenarioNote
@@ -22,6 +20,8 @@ from failsim.judge.verdict import Verdict
 from failsim.playground.own_actions import TURN, OwnAction
 from failsim.report.picture.follower import Follower
 from failsim.report.picture.model import Picture
+from failsim.routes.runs import run_once
+from failsim.routes.tests import judge_scenario
 from failsim.scenario.loader import loads
 from failsim.scenario.model import Scenario
 from failsim.scenario.times import format_time, parse_time
@@ -99,7 +99,7 @@ def measure_test(
         test["steps"] = [step | {"at": _format_time(at)} for at, step in timed]
         test["expect"] = expect_at_end(courses)
         scenario = load_test(cluster, test)
-        first = run(scenario)
+        first = run_once(scenario)
         result = judge_scenario(scenario, first, STRICT_CHECK, progress=BranchLimit(_BRANCHES))
         if not result.run.failures:
             break

@@ -23,7 +23,7 @@ import pytest
 
 from failsim.gate.shared_options import FLAGS, VALUES
 
-__all__ = ["NOTED", "ONCE", "UPDATED", "Failsim", "OutcomeError", "ScenarioFile", "ScenarioItem", "failsim"]
+__all__ = ["NOTED", "UPDATED", "Failsim", "OutcomeError", "ScenarioFile", "ScenarioItem", "failsim"]
 
 
 def pytest_addoption(parser: pytest.Parser) -> None:
@@ -32,7 +32,7 @@ def pytest_addoption(parser: pytest.Parser) -> None:
     group.addoption("--failsim-update", action="store_true", help=saves)
     for name, description in FLAGS.items():
         group.addoption(f"--failsim-{name}", action="store_true", help=description)
-        parser.addini(f"failsim_{name}", description, type="bool", default=False)
+        parser.addini(f"failsim_{name}", description, type="bool", default=None)
     for name, description in VALUES.items():
         group.addoption(f"--failsim-{name.replace('_', '-')}", metavar="VALUE", help=description)
         parser.addini(f"failsim_{name}", description)
@@ -47,7 +47,7 @@ if TYPE_CHECKING or _IS_SUPPORTED:
     from failsim.pytest_plugin.hooks import *  # noqa: F403 - pytest looks for the hooks in this module
     from failsim.pytest_plugin.hooks import Failsim, failsim
     from failsim.pytest_plugin.items import NOTED, OutcomeError
-    from failsim.pytest_plugin.scenarios import ONCE, UPDATED, ScenarioFile, ScenarioItem
+    from failsim.pytest_plugin.scenarios import UPDATED, ScenarioFile, ScenarioItem
 else:
 
     def pytest_configure(config: pytest.Config) -> None:

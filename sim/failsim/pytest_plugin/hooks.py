@@ -17,7 +17,7 @@ from failsim.pytest_plugin.files import ShortErrors, WithFolders, find_file
 from failsim.pytest_plugin.items import NOTED, FailsimItem, is_enabled, near
 from failsim.pytest_plugin.notes import list_properties, render_notes, summarize_notes
 from failsim.pytest_plugin.runbooks import SUPPRESSED, RunbookFile
-from failsim.pytest_plugin.scenarios import EXPECTED, ONCE, TIMINGS, UPDATED, ScenarioFile, ScenarioItem
+from failsim.pytest_plugin.scenarios import EXPECTED, TIMINGS, UPDATED, ScenarioFile, ScenarioItem
 from failsim.pytest_plugin.selection import SELECTION, Selection
 from failsim.pytest_plugin.simulations import UsedSimulations
 from failsim.report.result_observers import RESULT_OBSERVERS
@@ -73,16 +73,11 @@ def pytest_collect_file(
 
 
 def pytest_terminal_summary(terminalreporter: pytest.TerminalReporter, config: pytest.Config) -> None:
-    """Report scenarios with unchecked schedules, notes, and the golden verdicts that were written."""
+    """Report the notes, the proofs, and the golden verdicts that were written."""
     passed, failed = (terminalreporter.stats.get(how, []) for how in ("passed", "failed"))
     xfailed = terminalreporter.stats.get("xfailed", [])
     _show_suite(terminalreporter, config, [*passed, *failed, *xfailed])
     properties = [each for report in (*passed, *failed) for each in getattr(report, "user_properties", ())]
-    if once := sum(name == ONCE for name, _ in properties):
-        terminalreporter.line(
-            f"failsim: scenarios that ran with only one of their possible timings: {once}; "
-            "use --failsim-check to check every timing"
-        )
     # A failed test shows its own notes. Beside it, those of passing tests would only distract.
     verbose = config.option.verbose > 0
     noted = [each for report in passed for each in getattr(report, "user_properties", ())]
@@ -118,10 +113,10 @@ def _show_suite(terminal: pytest.TerminalReporter, config: pytest.Config, report
         return
     from msgspec.json import decode  # noqa: PLC0415
 
-    from failsim.gate.scenario_tests import RunSettings  # noqa: PLC0415
     from failsim.gate.suite_changes import find_changes  # noqa: PLC0415
     from failsim.log_text import make_log_safe  # noqa: PLC0415
     from failsim.report.suite_result import Outcome, build_block  # noqa: PLC0415
+    from failsim.routes.tests import RunSettings  # noqa: PLC0415
 
     values = without_key(config.stash[SELECTION].values, "within")
     outcomes = [decode(each, type=Outcome) for each in encoded]
@@ -182,7 +177,7 @@ class Failsim:
             return load(near(find_file(str(file), [*self._folders, Path.cwd()]) or self._folders[0] / file))
 
     def run(self, scenario: str | Path | Scenario, **how: Any) -> Run:
-        """Run a scenario once, as `failsim.run` does and with its options (`seed`, `policy`, ...)."""
+        """Judge a scenario, as `failsim.run` does and with its options (`seed`, `policy`, ...)."""
         from failsim.api import run  # noqa: PLC0415
 
         __tracebackhide__ = True

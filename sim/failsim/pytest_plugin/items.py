@@ -79,6 +79,11 @@ def is_enabled(config: pytest.Config, setting: str) -> bool:
         raise pytest.UsageError(f"{name} must be true or false") from None
 
 
+def read_check(config: pytest.Config) -> bool | None:
+    """Return True for a search without a limit, False after `failsim_check = false`, and None for the default."""
+    return is_enabled(config, "check") or config.getini("failsim_check")
+
+
 def read_values(config: pytest.Config) -> dict[str, Any]:
     """Return the shared options that have a value, such as `--failsim-within`. An option overrides its ini key."""
     values = {}

@@ -20,8 +20,11 @@ RELEVANT = "failsim relevant assumption"
 
 def list_properties(verdict: Verdict, *, verbose: bool = False) -> Iterator[tuple[str, str]]:
     """Yield the notes of a run as properties of its test, in the form `FILE: TEXT`."""
-    from failsim.gate.scenario_tests import TIMINGS  # noqa: PLC0415 - who has no scenarios imports nothing
-    from failsim.history.notes import ACCEPTED_WARNING, DEFAULT_RELEASE  # noqa: PLC0415
+    from failsim.history.notes import (  # noqa: PLC0415
+        ACCEPTED_WARNING,
+        DEFAULT_RELEASE,
+        TIMINGS,
+    )
     from failsim.report.result_summary import summarize_run  # noqa: PLC0415
 
     summary = summarize_run(verdict)

@@ -66,7 +66,7 @@ def _show(result: Result, out: Console) -> None:
         case Sweep(scenario=scenario):
             show_sweep(summarize(result), [share.replay for share in result.failed.values()], scenario.expect, out)
         case LossMap(scenario=scenario):
-            document = add_summary(to_document(result), scenario, result.deciding, warnings=result.all_warnings)
+            document = add_summary(to_document(result), scenario, result.deciding, result=result)
             show_map(document, result.cells(60, 24), scenario.expect, out, overlapping=result.overlapping)
             show_summary(get_summary(document), out)
         case Survival():

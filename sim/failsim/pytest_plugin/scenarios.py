@@ -7,7 +7,6 @@ import re
 from collections.abc import Iterator
 from difflib import unified_diff
 from functools import cached_property
-from itertools import islice
 from pathlib import Path
 from shutil import get_terminal_size
 from typing import TYPE_CHECKING, Any
@@ -15,18 +14,17 @@ from typing import TYPE_CHECKING, Any
 import pytest
 
 from failsim.files.scenario_files import locate_golden
-from failsim.pytest_plugin.items import NOTED, FailsimItem, OutcomeError, is_enabled, near, readable
+from failsim.pytest_plugin.items import NOTED, FailsimItem, OutcomeError, is_enabled, near, read_check, readable
 from failsim.pytest_plugin.notes import list_properties
 from failsim.pytest_plugin.selection import SELECTION
 
 if TYPE_CHECKING:
-    from failsim.gate.scenario_tests import ReportedRun
     from failsim.gate.suite_parts import Shared
     from failsim.judge.verdict import Verdict
     from failsim.limits.time_limit import Limits
+    from failsim.routes.tests import ReportedRun
     from failsim.scenario.model import Scenario
 
-ONCE = "failsim ran one schedule"
 """The name under which an item reports that its scenario has other schedules."""
 
 UPDATED = "failsim golden verdict"
@@ -71,7 +69,7 @@ class ScenarioFile(pytest.File):
         """What its tests share."""
         from failsim.gate.suite_parts import share_results  # noqa: PLC0415
 
-        return share_results(self._variants, has_search=is_enabled(self.config, "check"))
+        return share_results(self._variants, has_search=read_check(self.config) is not False)
 
 
 class ScenarioItem(FailsimItem):
@@ -101,12 +99,11 @@ class ScenarioItem(FailsimItem):
         from msgspec.json import encode  # noqa: PLC0415
 
         from failsim.driver.core.budget import use_budget  # noqa: PLC0415
-        from failsim.gate.scenario_tests import RunSettings, build_outcome  # noqa: PLC0415
+        from failsim.gate.scenario_tests import build_outcome  # noqa: PLC0415
         from failsim.gate.suite_parts import judge_test  # noqa: PLC0415
-        from failsim.judge.findings.warnings import describe_losses  # noqa: PLC0415
         from failsim.limits.time_limit import Limits  # noqa: PLC0415
         from failsim.report.failure_text import render_golden  # noqa: PLC0415
-        from failsim.results import collect_fates  # noqa: PLC0415
+        from failsim.routes.tests import RunSettings  # noqa: PLC0415
 
         # The time limit starts with the first scenario.
         values = dict(self.config.stash[SELECTION].values)
@@ -115,27 +112,19 @@ class ScenarioItem(FailsimItem):
             headline = f"inconclusive: {limits.explain_missing()}"
             raise OutcomeError(headline, [headline])
 
-        settings = RunSettings(is_enabled(self.config, "check"), is_enabled(self.config, "strict"), **values)
+        settings = RunSettings(read_check(self.config), is_enabled(self.config, "strict"), **values)
         # A golden verdict describes the whole cluster.
         needs_whole = self.config.getoption("failsim_update") or self.golden.exists()
         parts = self.parent.parts if isinstance(self.parent, ScenarioFile) and not needs_whole else {}
-        with limits.applied(), use_budget(settings.budget if settings.check else None):
+        with limits.applied(), use_budget(settings.budget):
             result = judge_test(self.scenario, parts.get(self.scenario.file), settings, limits)
             verdict = result.run
             if self.scenario.origin.suite_cluster:
                 self.outcome = encode(build_outcome(self.scenario, result, settings)).decode()
             self.user_properties += [(NOTED, line) for line in self.scenario.remarks]
             self.user_properties += list_properties(result, verbose=self.config.option.verbose > 0)
-        if not (verdict.begin.expect.stated or self.scenario.problems or self.golden.exists()):
-            losses = describe_losses(collect_fates(result.check or verdict)).values()
-            problem = ", and ".join((f"{verdict.file} has no expectations", *islice(losses, 1)))
-            said = f"{problem}; add 'expect:', or save its result with --failsim-update"
-            self.warn(pytest.PytestWarning(said))
-
         self.user_properties += [(TIMINGS, result.timings)] if result.timings else []
         self._require_pass(result)
-        if result.has_untried_timings:
-            self.user_properties.append((ONCE, verdict.file))
 
         if self.config.getoption("failsim_update"):
             self._update(render_golden(verdict))

@@ -8,13 +8,13 @@ from collections.abc import Collection, Sequence
 from typing import NamedTuple
 
 from failsim.judge.result import Result, combine_results
-from failsim.judge.wording import format_count, inflect, name_result
+from failsim.judge.wording import RESULT_WORDS, format_count, join_with_and
 
-# A known failure may need another timing, or be a warning, so a plain pass does not prove that it is gone.
-_OBSOLETE = "It passes, so remove its 'expected_failure' if it also passes with --check --strict."
+_OBSOLETE = "It passes, so remove its 'expected_failure', unless that is for a failure under --strict."
 
 PROVED = "proved"
 SAMPLED = "sampled"
+ONE_TIMING = "one timing"
 
 
 class MarkedResult(NamedTuple):
@@ -23,7 +23,6 @@ class MarkedResult(NamedTuple):
     passed: Result
     reason: str = ""
     timings: str = ""
-    has_unexpected_loss: bool = False
 
     @property
     def is_expected_failure(self) -> bool:
@@ -36,18 +35,15 @@ class MarkedResult(NamedTuple):
 
     @property
     def word(self) -> str:
-        if self.is_expected_failure:
-            word = "EXPECTED FAILURE"
-        else:
-            word = name_result(self.passed, has_unexpected_loss=self.has_unexpected_loss)
-        return f"{word} ({SAMPLED})" if self.timings == SAMPLED else word
+        word = "EXPECTED FAILURE" if self.is_expected_failure else RESULT_WORDS[self.passed]
+        return f"{word} ({SAMPLED})" if self.timings == SAMPLED and self.counted else word
 
     @property
     def note(self) -> str:
         """One line about the mark; empty if there is nothing to say."""
         if self.is_expected_failure:
             return f"This failure is expected: {self.reason}"
-        return _OBSOLETE if self.passed and self.reason and self.timings != SAMPLED else ""
+        return _OBSOLETE if self.passed and self.reason and self.timings == PROVED else ""
 
     def describe(self, file: str, failures: Collection[str] = ()) -> str:
         """The test's line in a list. That of an expected failure has the reason and the first failure."""
@@ -60,7 +56,7 @@ def combine_marked(results: Collection[MarkedResult]) -> Result:
 
 
 def count_results(
-    results: Collection[MarkedResult], noun: str = "scenario", undecided: str = "could not be fully analyzed"
+    results: Collection[MarkedResult], noun: str = "scenario", undecided: str = "inconclusive"
 ) -> list[str]:
     """Return a clause for each kind of result, the worst first: `1 of 3 scenarios failed`, `2 passed`."""
     counts = Counter(result.passed for result in results if not result.is_expected_failure)
@@ -74,20 +70,20 @@ def count_results(
 
 
 def count_marks(results: Collection[MarkedResult]) -> list[str]:
-    """Return the clauses that count the expected failures, the unexpected losses and the proofs, if there are any."""
+    """Return the clauses that count the expected failures and the proofs, if there are any."""
     expected = sum(result.is_expected_failure for result in results)
-    proofs = count_proofs([result.timings for result in results])
     clauses = [format_count(expected, "expected failure")] if expected else []
-    if losing := sum(bool(result.passed and result.has_unexpected_loss) for result in results):
-        clauses.append(f"{losing:,} {inflect(losing, 'has', 'have')} a loss that nothing expects")
-    return clauses + proofs
+    return clauses + count_proofs([result.timings for result in results if result.counted])
 
 
 def count_proofs(timings: Sequence[str]) -> list[str]:
-    """Return the clause that counts the proved and the sampled tests; none without a budget."""
-    if not any(timings):
-        return []
-    return [f"{timings.count(PROVED):,} proved for every timing, and {timings.count(SAMPLED):,} sampled"]
+    """Return the clause that says how the tests that did not fail were covered."""
+    counts = Counter(filter(None, timings))
+    if counts.keys() == {PROVED} and all(timings):
+        return ["each proved for every timing" if len(timings) > 1 else "proved for every timing"]
+    words = {PROVED: "proved for every timing", SAMPLED: "sampled", ONE_TIMING: "tried in only one timing"}
+    parts = [f"{counts[kind]:,} {words[kind]}" for kind in words if counts[kind]]
+    return [join_with_and(parts)] if parts else []
 
 
 def name_timings(*, is_complete: bool, is_sampled: bool) -> str:

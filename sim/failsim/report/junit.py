@@ -16,7 +16,7 @@ from failsim.judge.shown_failures import state_failure, word_failure
 from failsim.judge.verdict import Verdict
 from failsim.log_text import blank_unprintable
 from failsim.report.availability.run import report_availability
-from failsim.report.expected_failure import count_proofs
+from failsim.report.expected_failure import SAMPLED, count_proofs
 from failsim.report.failure_text import explain_failures
 from failsim.report.headline import build_headline
 from failsim.report.last_line import mark_run
@@ -58,7 +58,8 @@ def build_missing_suite(file: str, kind: str, message: str) -> ElementTree.Eleme
     file = sanitize_xml(file)
     suite = ElementTree.Element("testsuite", name=file, file=file, tests="1", failures="0", errors="1", skipped="0")
     case = ElementTree.SubElement(suite, "testcase", classname="", name=EVERY_STEP)
-    ElementTree.SubElement(case, "error", type=kind, message=sanitize_xml(message))
+    error = ElementTree.SubElement(case, "error", type=kind, message=sanitize_xml(message))
+    error.text = sanitize_xml(message)  # GitLab shows only the text
     return suite
 
 
@@ -79,7 +80,7 @@ def build_suite(verdict: Verdict) -> ElementTree.Element:
     """The class names are left to `join_suites`."""
     summary = summarize_run(verdict)
     result = mark_run(verdict)
-    cases = _cases(verdict, summary.unresolved)
+    cases = _cases(verdict, (*summary.unresolved, *summary.doubts))
     failed = sum(bool(failures) for failures in cases.values())
     skipped = failed if result.is_expected_failure else 0
     suite = ElementTree.Element(
@@ -110,6 +111,8 @@ def build_suite(verdict: Verdict) -> ElementTree.Element:
             else:
                 failure = ElementTree.SubElement(case, "failure", type="expectation", message=message)
             failure.text = sanitize_xml("\n".join((*explain_failures(verdict, failures), summary.next_step)).rstrip())
+        if verdict.timings == SAMPLED:  # GitLab and Azure show no output or property of a suite
+            ElementTree.SubElement(case, "system-out").text = "Sampled: only a sample of timings was tried."
     output = (
         *filter(None, [result.note, verdict.timings and f"Timings: {verdict.timings}"]),
         *summary.list_notes(verbose=True),
@@ -143,11 +146,11 @@ def _cases(verdict: Verdict, unresolved: Iterable[str]) -> dict[str, list[str]]:
         cases[name if name in cases else EVERY_STEP].append(str(failure))
 
     # Other timings, or other cases of a script, can fail in ways that this run does not.
-    assigned = {*map(str, verdict.failed), *verdict.strict_failures}
+    assigned = {*map(str, verdict.failed), *verdict.warning_lines}
     cases[EVERY_STEP] += [line for line in verdict.failure_lines if line not in assigned]
     cases[EVERY_STEP] += [str(Failure(Subject.STEPS, "", line)) for line in unresolved]
-    if verdict.strict_failures:
-        cases[NO_WARNINGS] = list(verdict.strict_failures)
+    if verdict.warning_lines:
+        cases[NO_WARNINGS] = list(verdict.warning_lines)
     return cases
 
 

@@ -30,10 +30,8 @@ from failsim.history.account import (
     Location,
 )
 from failsim.history.fates import LOSSES, Fate
-from failsim.history.notes import UNCHECKED_LOSS
+from failsim.history.notes import ScenarioNote
 from failsim.judge.failures.stored_failures import get_failure
-from failsim.judge.findings.lost_settings import describe_lost_settings, group_lost_settings
-from failsim.judge.outages import Outage, OutageCause
 from failsim.judge.shown_failures import find_failing_write, is_detail, name_expectation, state_write
 from failsim.judge.verdict import Verdict
 from failsim.judge.wording import format_count, inflect
@@ -41,10 +39,13 @@ from failsim.judge.write_verdicts import WriteVerdict
 from failsim.registry import Win32
 from failsim.report.account import describe_failing_warnings
 from failsim.report.availability.run import summarize_availability
-from failsim.report.expected_failure import MarkedResult, count_results
+from failsim.report.expected_failure import ONE_TIMING, SAMPLED, MarkedResult, count_results
 from failsim.report.headline import build_headline
 from failsim.report.picture.opening import describe_trigger
+from failsim.syntax.note_wording import Weight
 from failsim.syntax.sequences import distinct
+
+_COVERAGE = {ONE_TIMING: " Only one timing was tried.", SAMPLED: " Only a sample of timings was tried."}
 
 _COUNTED_APART = (
     UNKNOWN_CHECKPOINTS,
@@ -61,11 +62,17 @@ _COUNTED_APART = (
 
 def summarize_scenario(verdict: Verdict) -> str:
     """The summary of one run of a scenario, such as `Port = 8080 is lost, as expected, because ...`"""
+    if verdict.window:
+        return verdict.window
+    conclusion = verdict.conclusion
+    if conclusion.doubts:
+        return state_doubts(conclusion.doubts)
     expect = verdict.begin.expect
     clauses = []
     if verdict.diverged is not None:
         clauses.append("the run differs from the recorded one")
-    unmet = [line for line in verdict.failure_lines if line not in verdict.strict_failures]
+
+    unmet = verdict.unmet_lines
     headline = build_headline(verdict, unmet)
     said = None
     if unmet:
@@ -73,49 +80,50 @@ def summarize_scenario(verdict: Verdict) -> str:
         said = find_failing_write(verdict, get_failure(headline.failure))
         if count := count_expectations([headline.failure, *headline.list_untold(verdict)]) - 1:
             clauses.append(f"{format_count(count, 'other expectation')} {inflect(count, 'is', 'are')} not met")
-
-    if verdict.strict_failures:
-        clauses.append(describe_failing_warnings(len(verdict.strict_failures)))
+    clauses += describe_warnings(verdict.failing_warnings, told=(*verdict.loss_warnings, *verdict.outage_warnings))
     clauses += describe_unresolved(verdict.unresolved)
-    if setting := describe_unexpected_setting(verdict):
-        clauses.append(setting)
+    if conclusion.unresolved and not (conclusion.failures or verdict.unresolved or verdict.diverged):
+        clauses.append("not every timing was checked")
     clauses += describe_writes(verdict, said)
-    if not unmet and (not verdict.writes or expect.roles or find_unexpected_outages(verdict)):
+    if not unmet and (not verdict.writes or expect.roles or verdict.outage_warnings):
         clauses.append(_describe_outages(verdict))
+
     if verdict.passed and (rejected := _count_rejected_commands(verdict)):
         clauses.append(f"{format_count(rejected, 'command')} failed")
-
-    if verdict.passed and not expect.stated and not has_unexpected_loss(verdict):
-        clauses.append("the scenario has no 'expect:', so nothing can fail")
-    elif verdict.passed and expect.stated and not expect.writes and expect.changes is None:
+    if verdict.passed and expect.stated and not expect.writes and expect.changes is None:
         clauses.append("every expectation is met")
-    return join_clauses(*clauses)
+    return join_clauses(*clauses) + _COVERAGE.get(verdict.timings if verdict.passed else "", "")
+
+
+def describe_warnings(failing: Iterable[ScenarioNote], told: Iterable[ScenarioNote] = ()) -> Iterator[str]:
+    """Yield the clauses for the warnings that fail a result. `told`: those of a kind that another clause states."""
+    kinds = {(note.code, note.key) for note in told}
+    untold = [note for note in failing if (note.code, note.key) not in kinds]
+    problems = [note for note in untold if note.weight is Weight.FAILURE]
+    if problems:
+        yield state_note(problems[0]).removesuffix(".")
+    if len(problems) > 1:
+        yield format_count(len(problems) - 1, "other problem")
+    if count := len(untold) - len(problems):
+        yield describe_failing_warnings(count)
+
+
+def state_note(note: ScenarioNote) -> str:
+    """What a warning or an assumption says, without its label and its advice."""
+    return note.parts._replace(advice="", fix="").describe(labeled=False, brief=True)
+
+
+def state_doubts(doubts: Sequence[ScenarioNote]) -> str:
+    """The summary of a result that only these doubts keep from passing."""
+    first, *others = doubts
+    more = f" There {inflect(len(others), 'is', 'are')} {format_count(len(others), 'other doubt')}." if others else ""
+    return ("it passes if " if first.is_assumption else "") + state_note(first) + more
 
 
 def _describe_outages(verdict: Verdict) -> str:
     outages = [outage for role in verdict.availability.roles.values() for outage in role.outages]
     trigger = describe_trigger(outages[0]) if len(outages) == 1 else ""
     return summarize_availability(verdict.availability, verdict.estimate) + (trigger and f" after {trigger}")
-
-
-def has_unexpected_loss(verdict: Verdict) -> bool:
-    """Whether a change, or a role, is lost without any expectation that covers it."""
-    has_warning = any(note.code == UNCHECKED_LOSS for note in verdict.all_warnings)
-    return has_warning or bool(find_unexpected_outages(verdict))
-
-
-def describe_unexpected_setting(verdict: Verdict) -> str:
-    """Name the lost setting that makes a pass a warning, if no step's own change is lost. Empty if there is none."""
-    if not verdict.passed or verdict.loss_warnings or not has_unexpected_loss(verdict):
-        return ""
-    return next(map(describe_lost_settings, group_lost_settings(verdict.monitor)), "")
-
-
-def find_unexpected_outages(verdict: Verdict) -> dict[str, Outage]:
-    """Return the outage of each role that ends down without any `expect:`. A command that stops a role intends that."""
-    roles = {} if verdict.begin.expect.stated else verdict.availability.roles
-    last = {name: role.outages[-1] for name, role in roles.items() if role.outages and not role.serves_clients}
-    return {name: outage for name, outage in last.items() if outage.cause is not OutageCause.TAKEN_OFFLINE}
 
 
 def count_expectations(failures: Iterable[str]) -> int:
@@ -164,9 +172,7 @@ def get_run_result(verdict: Verdict) -> bool | None:
 
 
 def mark_run(verdict: Verdict) -> MarkedResult:
-    return MarkedResult(
-        get_run_result(verdict), verdict.expected_failure, verdict.timings, has_unexpected_loss(verdict)
-    )
+    return MarkedResult(get_run_result(verdict), verdict.expected_failure, verdict.timings)
 
 
 def summarize_scenarios(verdicts: Sequence[Verdict]) -> str:
@@ -178,8 +184,6 @@ def summarize_scenarios(verdicts: Sequence[Verdict]) -> str:
     passed = [verdict for verdict in verdicts if get_run_result(verdict)]
     if losing := sum(map(_expects_a_loss, passed)):
         clauses.append(f"in {losing:,} of them a change is lost, as expected")
-    if unchecked := sum(not verdict.begin.expect.stated for verdict in passed):
-        clauses.append(f"{unchecked:,} {inflect(unchecked, 'has', 'have')} no 'expect:' to check")
     return join_clauses(*clauses)
 
 

@@ -128,7 +128,7 @@ def _title(title: str, settings: str) -> str:
 def _results(summary: Summary) -> list[str]:
     parts = [f"<p><b>{summary.word}</b>: {escape_html(summary.reason)}</p>"]
     parts.append(_list((*summary.problems, *summary.causes, *summary.unresolved, *summary.list_notes())))
-    if (summary.failures or summary.has_unexpected_loss) and summary.next_step:
+    if summary.failures and summary.next_step:
         parts.append(f"<p>{escape_html(summary.next_step)}</p>")
     if counted := _list(note.text for note in summary.counted):
         parts.append(f"<details><summary>{summary.describe_counted()}</summary>{counted}</details>")

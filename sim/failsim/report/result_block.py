@@ -3,7 +3,7 @@
 from collections.abc import Iterator, Sequence
 from typing import NamedTuple
 
-from failsim.judge.wording import name_result
+from failsim.judge.wording import RESULT_WORDS
 from failsim.report.console.terminal import wrap_details
 from failsim.report.markdown import escape_markdown, inline_code
 
@@ -48,11 +48,10 @@ class ResultBlock(NamedTuple):
     advice: Sequence[tuple[str, str]] = ()
     cluster: str = ""
     worst: str = ""
-    has_unexpected_loss: bool = False
 
     @property
     def word(self) -> str:
-        return name_result(self.passed, has_unexpected_loss=self.has_unexpected_loss)
+        return RESULT_WORDS[self.passed]
 
     @property
     def last_line(self) -> str:

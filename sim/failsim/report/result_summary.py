@@ -20,6 +20,7 @@ from failsim.history.notes import (
     REJECTED_COMMAND,
     SLOW_EDIT,
     UNCHECKED_LOSS,
+    UNCHECKED_OUTAGE,
     UNMEASURED_DURATION,
     ScenarioNote,
     ScenarioNotes,
@@ -28,11 +29,12 @@ from failsim.history.notes import (
     select_warnings,
 )
 from failsim.json_types import Document, Frozen, JsonObject, encode_text
-from failsim.judge.failures.failure import Failure, fail_warnings
+from failsim.judge.conclusion import ScenarioResult
+from failsim.judge.failures.failure import Failure
 from failsim.judge.failures.failure_wording import Found, Wanted
 from failsim.judge.failures.stored_failures import get_failure
-from failsim.judge.findings.warnings import EXPECT_SURVIVAL, REJECTED_STEP_ADVICE
-from failsim.judge.loss_picture import list_explained, read_picture
+from failsim.judge.findings.warnings import LOST_WRITE, REJECTED_STEP_ADVICE
+from failsim.judge.loss_picture import LossPicture, list_explained, read_picture
 from failsim.judge.outages.estimate import DowntimeRange
 from failsim.judge.outages.estimate_wording import (
     REGRESSION_LIMITS,
@@ -51,15 +53,16 @@ from failsim.judge.shown_failures import (
     word_failure,
 )
 from failsim.judge.verdict import Verdict
-from failsim.judge.wording import begin_sentence, format_count, inflect, join_with_and, name_result
-from failsim.report.account import describe_failing_warnings, note_assumptions
+from failsim.judge.wording import RESULT_WORDS, begin_sentence, format_count, inflect, join_with_and
+from failsim.report.account import note_assumptions
 from failsim.report.availability.document import get_availability, get_roles, read_ranges
 from failsim.report.entry_text import use_step_keys
 from failsim.report.headline import build_headline
 from failsim.report.last_line import (
     count_expectations,
+    describe_warnings,
     get_run_result,
-    has_unexpected_loss,
+    state_doubts,
     summarize_scenario,
 )
 from failsim.report.next_step import list_causes, suggest_next_step
@@ -71,10 +74,12 @@ from failsim.report.search_reason import (
 )
 from failsim.report.skipped_lines import merge_skipped
 from failsim.scenario.model import Scenario
-from failsim.syntax.note_wording import Label, NoteParts
+from failsim.syntax.note_wording import Label, NoteParts, Weight
 from failsim.syntax.reason import get_kind
 from failsim.syntax.reason_wording import WORDINGS
 from failsim.syntax.sequences import distinct
+
+NO_FAILURE = "NO FAILURE FOUND"
 
 DEFAULT_END = "each run ends 60 s after the last step, or later if the cluster is still busy"
 _TIMERS = "durations are simulated from the cluster's timers. Set measured ones under 'timing:'."
@@ -87,9 +92,9 @@ _TIMER_NOTE = make_assumption("timing", _TIMERS, is_shown=False)
 class Summary(Frozen):
     """A verdict, with everything that its reader must know.
 
-    `unresolved`: why it is incomplete. `shown`: the assumptions and hints that can change it. `counted`: the others.
+    `unresolved`: why it is incomplete. `doubts`: the other reasons why it is inconclusive.
+    `shown`: the assumptions and hints that can change it. `counted`: the others.
     `problems`: the `failures` in plain sentences, except those that the reason or the story of a write has.
-    `retold`: the statements of the warnings that only repeat such a story.
     `estimates`: how far its downtimes can be trusted. `background`: those that a terminal leaves to `--verbose`.
     """
 
@@ -105,12 +110,13 @@ class Summary(Frozen):
     estimates: tuple[str, ...] = ()
     background: tuple[str, ...] = ()
     problems: tuple[str, ...] = ()
-    has_unexpected_loss: bool = False
-    retold: tuple[str, ...] = ()
+    doubts: tuple[str, ...] = ()
+    is_sweep: bool = False
 
     @property
     def word(self) -> str:
-        return name_result(self.passed, has_unexpected_loss=self.has_unexpected_loss)
+        """A sample that nobody has accepted in place of a proof has no verdict, unless it fails."""
+        return NO_FAILURE if self.passed and self.is_sweep else RESULT_WORDS[self.passed]
 
     @property
     def headline(self) -> str:
@@ -130,6 +136,19 @@ class Summary(Frozen):
             counted=tuple(note for note in assumed if not note.brief),
         )
 
+    def with_doubts(self, doubts: Sequence[ScenarioNote]) -> Self:
+        """The reason states the first doubt, so only its remedy is shown, as the next step."""
+        if not doubts:
+            return self
+        first = doubts[0]
+        return replace(
+            self,
+            doubts=tuple(doubt.message for doubt in doubts),
+            next_step=" ".join(filter(None, (first.parts.fix, first.parts.advice))),
+            warnings=tuple(note for note in self.warnings if note.text != first.text),
+            shown=tuple(note for note in self.shown if note.text != first.text),
+        )
+
     def _shorten(self, warning: ScenarioNote) -> ScenarioNote:
         """Omit a script's error message if `unresolved` already quotes it, and the advice after a failure."""
         parts = warning.parts
@@ -145,7 +164,6 @@ class Summary(Frozen):
     def select_notes(self, *, verbose: bool = False) -> dict[str, ScenarioNote]:
         """The lines for the assumptions and the warnings, each with its note."""
         warnings = self.warnings if verbose else _merge_rejections(self.warnings)
-        warnings = [note for note in warnings if verbose or note.parts.statement not in self.retold]
         # A search can find dozens of rejected steps, so only the last has the advice.
         repeated = [note for note in warnings if note.parts.advice == REJECTED_STEP_ADVICE][:-1]
         shortened = (note.with_parts(advice="") if note in repeated else note for note in warnings)
@@ -160,7 +178,7 @@ class Summary(Frozen):
     def to_json(self) -> JsonObject:
         notes = {name: [note.to_json() for note in getattr(self, name)] for name in ("warnings", "shown", "counted")}
         fields = (to_builtins(self, enc_hook=encode_text) | notes).items()
-        shown = ((name, value) for name, value in fields if name not in ("background", "retold"))
+        shown = ((name, value) for name, value in fields if name not in ("background", "is_sweep"))
         return {name: list(value) if isinstance(value, tuple) else value for name, value in shown}
 
 
@@ -185,22 +203,28 @@ def _qualify_pass(summary: Summary, expect: Expect | None, deciding: Collection[
     clauses = [f"depends on {' and on '.join(doubts)}"] if doubts else []
     if warnings := _merge_rejections(summary.warnings):
         clauses.append(f"has {format_count(len(warnings), 'warning')}")
-    if not (summary.passed and clauses and expect and expect.stated) or summary.has_unexpected_loss:
+    if not (summary.passed and clauses and expect and expect.stated):
         return summary
     return replace(summary, reason=f"{summary.reason} This pass {', and '.join(clauses)}.")
 
 
 def _explain_acceptance(failing: Iterable[ScenarioNote]) -> str:
-    """Say how to accept the warnings that fail `--strict`. Empty if there are none."""
+    """Say how a scenario states that these failing warnings are intended. Empty if there are none."""
+    failing = tuple(failing)
+    if advice := [note.parts.advice for note in failing if note.parts.advice and note.weight is Weight.FAILURE]:
+        return advice[0]
     codes = ", ".join(distinct(note.code for note in failing))
-    return codes and f"If a warning is intended, add 'accept_warnings: [{codes}]' to the scenario or its cluster file."
+    return codes and f"If that is intended, add 'accept_warnings: [{codes}]' to the scenario or its cluster file."
 
 
-def _omit_retold(summary: Summary, losses: Iterable[ScenarioNote]) -> Summary:
-    """These warnings repeat the story of a write, so keep only their advice, and give that once."""
-    retold = tuple(note.parts.statement for note in losses if note.parts.advice == EXPECT_SURVIVAL)
-    is_advised = retold and summary.passed and summary.has_unexpected_loss
-    return replace(summary, retold=retold, next_step=EXPECT_SURVIVAL if is_advised else summary.next_step)
+def _list_untold(failing: Sequence[ScenarioNote], lines: Sequence[str]) -> list[str]:
+    """Return the lines of the failing warnings that neither the last line nor the story of a write or outage has."""
+    is_told = [
+        note.code == UNCHECKED_OUTAGE or (note.code, note.key) == (UNCHECKED_LOSS, LOST_WRITE) for note in failing
+    ]
+    untold = [(note, line) for note, line, told in zip(failing, lines, is_told, strict=True) if not told]
+    is_stated = len(untold) == 1 and untold[0][0].weight is Weight.FAILURE
+    return [] if is_stated else [line for _, line in untold]
 
 
 def _state_problems(lines: Iterable[str], runs: Sequence[Verdict]) -> tuple[str, ...]:
@@ -267,10 +291,10 @@ def summarize_run(verdict: Verdict) -> Summary:
     expect = verdict.begin.expect
     deciding = getattr(verdict, "deciding", ())
     chances = getattr(verdict, "chances", ())
-    sole_reasons = verdict.all_warnings if verdict.failure_lines == verdict.strict_failures != () else ()
+    failing = verdict.failing_warnings
     notes = [
         *(note for note in verdict.scenario_notes if not note.is_warning),
-        *(() if verdict.strict_failures else verdict.all_warnings),
+        *(note for note in verdict.all_warnings if note not in failing),
         *(_TIMER_NOTE for role in verdict.availability.roles.values() if role.outages and role.serves_clients),
         *(_count_restart(note, get_kind(entry.why)) for entry, note in note_assumptions(verdict.assumptions).items()),
         *(
@@ -284,8 +308,7 @@ def summarize_run(verdict: Verdict) -> Summary:
         # After a failed step, the cluster is not as the later steps assume, so their remedies would mislead.
         if any(step < entry.step for step, _ in verdict.monitor.unmet):
             undecided = [line.removesuffix(f"; {entry.remedy}") for line in undecided]
-    unmet = [line for line in verdict.failure_lines if line not in verdict.strict_failures]
-    others = build_headline(verdict, unmet).list_untold(verdict)
+    others = build_headline(verdict, verdict.unmet_lines).list_untold(verdict)
     summary = Summary(
         passed=get_run_result(verdict),
         reason=summarize_scenario(verdict),
@@ -293,15 +316,15 @@ def summarize_run(verdict: Verdict) -> Summary:
             map(str, merge_failures(word_failure(verdict, line) for line in verdict.failure_lines).values())
         ),
         unresolved=tuple(undecided),
-        next_step=suggest_next_step(verdict) or _explain_acceptance(sole_reasons),
+        next_step=suggest_next_step(verdict) or _explain_acceptance(() if verdict.unmet_lines else failing),
         causes=list_causes(verdict),
-        problems=_state_problems((*others, *verdict.strict_failures), [verdict]),
-        has_unexpected_loss=has_unexpected_loss(verdict),
+        problems=_state_problems((*others, *_list_untold(failing, verdict.warning_lines)), [verdict]),
     ).with_notes(notes, deciding)
-    summary = _omit_retold(summary, verdict.loss_warnings)
     if expect.depends_on_delays or not verdict.writes:
         summary = _add_estimates(summary, verdict.estimate.ranges, "total", expect)
-    return _label_regression_limits(_qualify_pass(summary, expect, deciding), verdict.regression_keys)
+    return _label_regression_limits(
+        _qualify_pass(summary.with_doubts(verdict.conclusion.doubts), expect, deciding), verdict.regression_keys
+    )
 
 
 # --- a check, a sweep or a map ------------------------------------------------------------------------------------
@@ -312,49 +335,50 @@ def summarize_search(
     expect: Expect | None = None,
     deciding: Collection[ScenarioNote] = (),
     role_of: Mapping[str, str] | None = None,
-    warnings: Collection[ScenarioNote] = (),
+    result: ScenarioResult | None = None,
 ) -> Summary:
     """Summarize the JSON document of a search. Without `expect`, the reason for a pass has no details.
 
     `role_of`: the role of each resource, to word a failure as its expectation was written.
-    `warnings`: those of the document, with their records.
+    `result`: the search itself, whose warnings have their records.
     """
-    warnings = warnings or [ScenarioNote(**note) for note in document.get("all_warnings", ())]
-    strict = sum(get_failure(line).kind is Wanted.NO_WARNING for line in document["failures"])
+    warnings = [ScenarioNote(**note) for note in document.get("all_warnings", ())]
+    failing: ScenarioNotes = ()
+    doubts: ScenarioNotes = ()
+    if result is not None:
+        warnings = list(distinct((*result.all_warnings, *warnings)))
+        failing = result.failing_warnings
+        doubts = result.conclusion.doubts
     failures = tuple(merge_failures(document["failures"]).values())
     if expect and role_of:
         failures = tuple(name_misplaced_role(line, expect, role_of) for line in failures)
     ways = [line for line in failures if get_failure(line).kind is not Wanted.NO_WARNING]
     unmet = count_expectations(ways)
-    sole_reasons = warnings if strict and not unmet else ()
-    next_step = _explain_acceptance(sole_reasons)
-    shortened = dict(zip(fail_warnings(warnings), fail_warnings(warnings, advice=not unmet), strict=True))
-    failures = tuple(shortened.get(line, line) for line in failures)
+    next_step = _explain_acceptance(() if unmet else failing)
 
     if document["passed"]:
         reason = explain_pass(document, expect)
-        if "seeds" in document and expect and expect.stated and not get_availability(document).get("rates"):
+        if "seeds" in document and not get_availability(document).get("rates"):
             next_step = "A sweep tests a sample of timings. Use 'failsim check' to test all of them."
     elif document["passed"] is None:
-        reason = explain_inconclusive(document, warnings)
+        reason = state_doubts(doubts) if doubts else explain_inconclusive(document, warnings)
     else:
         how = f", in {len(ways)} ways" if len(ways) > unmet else ""
         clauses = [f"{format_count(unmet, 'expectation')} can fail{how}"] if unmet else []
-        clauses += [describe_failing_warnings(strict)] if strict else []
-        reason = f"{'; '.join(clauses)}."
+        reason = f"{'; '.join((*clauses, *describe_warnings(failing)))}."
 
     summary = Summary(document["passed"], reason, failures, tuple(_list_unresolved(document)), next_step=next_step)
-    has_loss = any(note.code == UNCHECKED_LOSS for note in warnings)
-    summary = replace(summary, problems=_state_problems(failures, ()), has_unexpected_loss=has_loss)
-    notes = [*_list_search_notes(document), *(() if strict else warnings)]
-    summary = _omit_retold(summary.with_notes(notes, deciding), warnings)
+    summary = replace(summary, problems=_state_problems(failures, ()), is_sweep="seeds" in document)
+    notes = [*_list_search_notes(document), *(note for note in warnings if note not in failing)]
+    summary = summary.with_notes(notes, distinct((*deciding, *(each for each in doubts if each.is_assumption))))
+
     if expect and (expect.depends_on_delays or not document.get("writes")):
         # A role that can stay down has no worst downtime.
         roles = get_roles(document)
         ranges = read_ranges(document)
         ranges = {name: each for name, each in ranges.items() if not _can_stay_down(roles.get(name, {}))}
         summary = _add_estimates(summary, ranges, "worst total", expect)
-    return _qualify_pass(summary, expect, deciding)
+    return _qualify_pass(summary.with_doubts(doubts), expect, deciding)
 
 
 class _SummarizedDocument(dict[str, Any]):
@@ -375,24 +399,32 @@ def add_summary(
     scenario: Scenario,
     deciding: Collection[ScenarioNote] = (),
     failing: Iterable[Verdict] = (),
-    warnings: Collection[ScenarioNote] = (),
+    result: ScenarioResult | None = None,
 ) -> JsonObject:
     """`failing`: runs that show the failures, or else the writes. The first gives the summary its reason and causes."""
     role_of = {name: resource.group for name, resource in scenario.cluster.resources.items()}
-    summary = summarize_search(document, scenario.expect, deciding, role_of, warnings)
+    summary = summarize_search(document, scenario.expect, deciding, role_of, result)
     runs = list(islice(failing, MAX_LISTED))
-    if (picture := read_picture(document)) and (explained := list_explained(picture, summary.failures)):
+    if (picture := read_picture(document)) and (explained := _list_pictured(picture, summary.failures)):
         others = [line for line in summary.failures if line not in explained]
         summary = _lead_with(summary, picture.window.removesuffix("."), others, runs)
         summary = replace(summary, next_step=picture.fix or summary.next_step)
     elif summary.passed is False and runs and runs[0].failed:
         summary = _lead_with_failure(summary, runs, document.get("bounds", {}))
+    elif summary.passed is False and (loss := describe_unexpected_loss(document, runs)):
+        summary = replace(summary, reason=loss, problems=summary.problems if len(summary.problems) > 1 else ())
     elif summary.passed:
         summary = _lead_with_outcome(summary, document, scenario.expect, runs)
     summary = _label_regression_limits(summary, scenario.regression_keys)
     summarized = _SummarizedDocument(document, summary=summary.to_json())
     summarized.summary = summary
     return summarized
+
+
+def _list_pictured(picture: LossPicture, failures: Sequence[str]) -> list[str]:
+    """Return the failures that the picture explains. Its loss may be one that no expectation names."""
+    unexpected = [line for line in failures if get_failure(line).expected == (UNCHECKED_LOSS,)]
+    return [*list_explained(picture, failures), *unexpected[:1]] if picture.window else []
 
 
 def _lead_with_failure(summary: Summary, runs: Sequence[Verdict], bounds: Document) -> Summary:
@@ -420,13 +452,7 @@ def _lead_with(summary: Summary, sentence: str, others: Sequence[str], runs: Seq
 
 
 def _lead_with_outcome(summary: Summary, document: Document, expect: Expect, runs: Sequence[Verdict]) -> Summary:
-    """Begin a pass with what happened. A loss that nothing expects replaces its reason."""
-    if loss := describe_unexpected_loss(document, runs):
-        return replace(summary, reason=loss, has_unexpected_loss=True)
-    for warning in summary.warnings:
-        if warning.code == UNCHECKED_LOSS:  # no example has it
-            return replace(summary, reason=warning.parts.statement.removesuffix(f" {EXPECT_SURVIVAL}"), retold=())
-
+    """Begin a pass with what happened."""
     for run in runs[:1]:
         write, *others = run.writes or [None]
         if write and write.survives and not others and has_one_fate(document, run, write):

@@ -1,4 +1,4 @@
-"""The text after PASS, WARNING or INCONCLUSIVE in the last line of a check, a sweep or a map."""
+"""The text after the verdict in the last line of a check, a sweep or a map."""
 
 from collections.abc import Iterable, Sequence
 
@@ -23,9 +23,7 @@ from failsim.judge.wording import convert_long_times, format_count, inflect
 from failsim.judge.write_verdicts import WriteVerdict
 from failsim.report.availability.document import get_roles, read_ranges
 from failsim.report.last_line import (
-    describe_unexpected_setting,
     describe_writes,
-    find_unexpected_outages,
     find_worst_write,
     join_clauses,
 )
@@ -51,17 +49,15 @@ def has_one_fate(document: Document, run: Verdict, write: WriteVerdict) -> bool:
 
 
 def describe_unexpected_loss(document: Document, runs: Sequence[Verdict]) -> str:
-    """Name the worst loss of a change, a setting or a role that nothing expects. Empty if these runs have none."""
+    """Name the worst loss of a change or a role that nothing expects. Empty if these runs have none."""
     if losing := [run for run in runs if run.loss_warnings]:
         worst = max(losing, key=lambda run: find_worst_write(run).fate in LOSSES)
         scope = "" if has_one_fate(document, worst, find_worst_write(worst)) else "in some timings, "
         return scope + join_clauses(*describe_writes(worst))
 
     for run in runs:
-        if setting := describe_unexpected_setting(run):
-            return f"{setting}."
-        for name, outage in find_unexpected_outages(run).items():
-            return f"{name} can stay down: {convert_long_times(outage.reason)}."
+        for role in (note.key for note in run.outage_warnings):
+            return f"{role} can stay down: {convert_long_times(run.outages[role][-1].reason)}."
     return ""
 
 
@@ -87,7 +83,7 @@ def _describe_scope(document: Document, expect: Expect | None) -> str:
 
 
 def explain_pass(document: Document, expect: Expect | None) -> str:
-    """A pass can include losses: those that `expect:` asks for, and those that it does not mention."""
+    """A pass can include the losses that `expect:` asks for."""
     scope = _describe_scope(document, expect)
     tolerated = distinct(each["label"] for each in document.get("loss_windows", ()) if each["tolerated"])
     if tolerated:
@@ -96,11 +92,6 @@ def explain_pass(document: Document, expect: Expect | None) -> str:
         return f"no failure {scope}."
 
     losses = describe_losses(fates_by_label(document))
-    others = [loss for label, loss in losses.items() if label not in expect.writes] or document.get("unlabeled")
-    if others and expect.changes is None:
-        return f"no failure {scope}, but {'; '.join(others)}, which 'expect:' does not cover."
-    if not expect.stated:
-        return "the scenario has no 'expect:', so nothing can fail."
     expected = [loss for label, loss in losses.items() if label in expect.writes and label not in tolerated]
     expected += [f"{name} is down at the end" for name, role in expect.roles.items() if role.online is False]
     expected += ["quorum is lost"] if expect.quorum == "lost" else []

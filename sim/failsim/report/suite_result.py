@@ -100,7 +100,6 @@ class Outcome(Frozen):
     is_record: bool = False
     is_improved: bool = False
     is_other_timing: bool = False
-    has_untried_timings: bool = False
 
     @property
     def severity(self) -> float:
@@ -169,7 +168,6 @@ def build_block(
         ],
         clusters.pop() if len(clusters) == 1 else "",
         failed[0].file if failed else "",
-        any(each.has_unexpected_loss for each in results),
     )
 
 
@@ -250,8 +248,6 @@ def _advise(outcomes: Collection[Outcome], failed: Collection[Outcome]) -> Itera
     if assumed := [each.assumed for each in outcomes if each.assumed]:
         names = summarize_names(distinct(name for each in assumed for name in each))
         yield f"The result of {format_count(len(assumed), 'test')} depends on an assumed setting: {names}.", ""
-    if not failed and any(each.has_untried_timings for each in outcomes):
-        yield "Only one timing was tried. Add --check to test every timing.", ""
     if sampled := [each.file for each in outcomes if each.result.timings == SAMPLED]:
         yield f"Sampled, because a proof needs a larger --budget: {summarize_names(sampled)}.", ""
     for command in distinct(each.accept for each in failed if each.accept):

@@ -452,6 +452,12 @@ class Scenario(Frozen, kw_only=True, dict=True):
         """Whether `max_downtime`, `max_outage` and `within` only compare the model with itself."""
         return self.limits.is_regression or (self.recorded and not self.limits.is_stated)
 
+    @property
+    def only_detects_changes(self) -> bool:
+        """Whether it only compares the model with itself, as a generated test without an objective does."""
+        is_generated = self.limits.is_regression or (self.is_in_suite and bool(self.recorded_policies))
+        return is_generated and not (self.limits.objectives or self.limits.outage_objectives)
+
     def as_regression_test(self) -> Scenario:
         """Return the scenario with its limits marked as regression limits, unless it states their kind."""
         has_role_limit = any(role.time_limits for role in self.expect.roles.values())

@@ -519,7 +519,7 @@ STEP_EXPECT = _object(
 )
 _ACCEPTED: list[Schema] = [
     {"type": "string", "pattern": NAMED_RISK, "description": "ID:NAME, for the findings of one role or subject"},
-    _words(WARNING_CODES + RISK_RULES),  # last, so that `spelling.normalize` uses it
+    _words((*WARNING_CODES, *RISK_RULES)),  # last, so that `spelling.normalize` uses it
 ]
 PLAIN_VALUE: Schema = _any_of(TEXT, INTEGER)
 STEP = _object(

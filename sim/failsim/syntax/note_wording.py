@@ -13,6 +13,14 @@ class Label(StrEnum):
     NEVER_REACHED = "Never reached"
 
 
+class Weight(StrEnum):
+    """What a warning does to a result, unless the scenario accepts it."""
+
+    FAILURE = "failure"
+    DOUBT = "doubt"  # the result is inconclusive
+    NOTE = "note"  # it fails only with --strict
+
+
 class NoteParts(NamedTuple):
     """The parts of a note. It is a tuple so that `json` can encode it. Files store the fields in this order."""
 
@@ -24,6 +32,7 @@ class NoteParts(NamedTuple):
     advice: str = ""  # for a warning that may be intended, or may follow from a failure
     fix: str = ""  # for a risky setting; no run has tested it
     roles: tuple[str, ...] = ()  # those that a risky setting affects
+    weight: Weight | None = None  # if it differs from that of the note's code
 
     def describe(self, *, labeled: bool = True, brief: bool = False) -> str:
         statement = f"{self.statement} {self.error}." if self.error else self.statement

@@ -6,10 +6,10 @@ from random import Random
 import pytest
 from msgspec.structs import replace
 
-import failsim
 from failsim.judge.outages import Change, Evidence
 from tests.laws.claims.designs import generate
 from tests.laws.claims.documents import edit, load
+from tests.support.runs import run_once
 
 
 def list_tests(seed):
@@ -40,7 +40,7 @@ def list_down(run):
 
 def check_evidence(document, run, evidence, is_fix):
     for changes in evidence.remedies:
-        other = failsim.run(load(edit(document, changes)))
+        other = run_once(load(edit(document, changes)))
         if is_fix:
             assert other.passed, f"Do Y: {evidence}"
             assert list_down(other) <= list_down(run), f"Do Y: {evidence}"
@@ -53,7 +53,7 @@ def check_evidence(document, run, evidence, is_fix):
 def check_seed(seed):
     counts = Counter()
     for document in list_tests(seed):
-        run = failsim.run(load(document))
+        run = run_once(load(document))
         diagnosis = run.diagnosis
         assert {each.statement for each in diagnosis.evidence} == {*diagnosis.causes, *diagnosis.fixes}
         for evidence in diagnosis.evidence:
@@ -76,7 +76,7 @@ def test_a_planted_false_statement_is_caught(is_fix, row):
     cluster = {"release": "2022", "nodes": ["A", "B", "C"], "roles": {"App": {"service": "Web"}}}
     expect = {"roles": {"App": {"max_downtime": "10s"}}}
     document = {"cluster": cluster, "steps": [{"fault": "crash", "node": "A"}], "expect": expect}
-    run = failsim.run(load(document))
+    run = run_once(load(document))
     true = next(each for each in run.diagnosis.evidence if each.remedies)
     check_evidence(document, run, true, is_fix=False)
     remedies = ((Change("resource_offline", 10_000, ("Web",)),),)

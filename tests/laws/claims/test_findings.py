@@ -22,6 +22,7 @@ from failsim.design.search import review
 from failsim.driver.core.budget import Budget, use_budget
 from tests.laws.claims.designs import generate
 from tests.laws.claims.documents import design, load, remove_obstacles, review_singles
+from tests.support.runs import run_once
 
 BUDGET, PAIRS_BUDGET = 4_000, 30_000
 """The work of one replay, and of a design's pairs."""
@@ -33,7 +34,7 @@ def change(document, cluster):
 
 def can_fail(document, budget=BUDGET):
     """Whether some timing fails. A long search is sampled."""
-    if failsim.run(document).passed is False:
+    if run_once(document).passed is False:
         return True
     with use_budget(budget):
         return failsim.check(document, details=False).passed is False
@@ -108,7 +109,7 @@ def replay_planned_move(document, survival, risk):
             {"fault": "block-start", "node": standby, "resource": name},
             {"do": f"Move-ClusterGroup '{role}' -Node {standby}"},
         ]
-        moved = failsim.run(document | {"steps": steps, "until": "30min"})
+        moved = run_once(document | {"steps": steps, "until": "30min"})
         assert moved.availability.roles[role].serves_clients, f"{role} does not return without {name}: {risk}"
         yield "move"
 
@@ -152,7 +153,7 @@ def replay_other_pairs(document, survival, random):
                 {"at": at, **each.first.to_step(plan)}
                 for at, each in zip(("1min", random.choice(["+0s", "+30min"])), pair, strict=True)
             ]
-            roles = failsim.run(document | {"steps": steps}, seed=random.randrange(100)).availability.roles
+            roles = run_once(document | {"steps": steps}, seed=random.randrange(100)).availability.roles
             known = {
                 role for each in pair for role, answer in survival.find_cell(each).roles.items() if answer.can_fail
             }

@@ -12,6 +12,7 @@ from failsim.history import events
 from failsim.history.notes import IGNORED_SETTING, INEFFECTIVE_FAULT
 from failsim.scenario import notes
 from tests.laws.claims.designs import generate
+from tests.support.runs import run_once
 
 SETTINGS = {
     "site_aware": [False],
@@ -91,10 +92,10 @@ def observe(run):
 
 
 def check_document(document):
-    run, counts = failsim.run(failsim.variants(document)[0]), Counter()
+    run, counts = run_once(failsim.variants(document)[0]), Counter()
     for note in run.scenario_notes:
         if note.code in (IGNORED_SETTING, INEFFECTIVE_FAULT):
-            without = failsim.run(failsim.variants(remove(document, note))[0])
+            without = run_once(failsim.variants(remove(document, note))[0])
             assert observe(without) == observe(run), f"removing it changes the history: {note.text}"
             counts[note.code] += 1
     return counts
@@ -123,7 +124,7 @@ def test_a_dynamic_witness_applies_to_a_witness_that_is_added_later():
 
 @pytest.mark.parametrize(("model", "is_disk"), [("CloudWitness", False), ("NodeAndDiskMajority", True)])
 def test_only_a_disk_witness_is_called_one(model, is_disk):
-    run = failsim.run(failsim.variants(build({"wait": "1s"}, quorum={"model": model, "witness": r"\\FS\Share"}))[0])
+    run = run_once(failsim.variants(build({"wait": "1s"}, quorum={"model": model, "witness": r"\\FS\Share"}))[0])
     assert any("a disk witness is simulated" in note.text for note in run.scenario_notes) is is_disk
 
 

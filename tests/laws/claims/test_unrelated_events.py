@@ -6,9 +6,9 @@ from random import Random
 
 import pytest
 
-import failsim
 from tests.laws.claims.designs import generate
 from tests.laws.claims.documents import edit, load
+from tests.support.runs import run_once
 
 PHASE = re.compile(r" takes \d")
 ALSO = "even without"
@@ -69,7 +69,7 @@ def draw_test(seed):
 def list_failures(document, without=None):
     """Return the wrong owner, if there is one, by each failed expectation."""
     steps = [step for number, step in enumerate(document["steps"], 1) if number != without]
-    failed = failsim.run(load(document | {"steps": steps})).failed
+    failed = run_once(load(document | {"steps": steps})).failed
     return {(each.subject, each.name, each.kind): each.found if each.kind.name == "OWNER" else "" for each in failed}
 
 
@@ -98,7 +98,7 @@ def is_cured_by_setting(document, evidence):
 
 def check_seed(seed):
     document, patterns = draw_test(seed)
-    diagnosis = failsim.run(load(document)).diagnosis
+    diagnosis = run_once(load(document)).diagnosis
     causes = diagnosis.causes
     by_settings = [each.statement for each in diagnosis.evidence if is_cured_by_setting(document, each)]
     blamed = check_causes(document, patterns, [cause for cause in causes if cause not in by_settings])

@@ -7,11 +7,11 @@ from itertools import count
 from typing import NamedTuple
 from unittest.mock import patch
 
-import failsim
 from failsim.driver.core.world import World
 from tests.laws.commands.clusters import CLUSTERS, NODES, REGISTRY
 from tests.laws.commands.commands import COMMANDS, STOP_NODE
 from tests.laws.commands.faults import FAULTS, LONG, RIVALS
+from tests.support.runs import run_once
 
 SECOND = 1_000_000
 PREPARE, ISSUE, RESTART, CLEAN_UP, REPAIRED, END = 10, 100, 600, 900, 1400, 2700
@@ -99,7 +99,7 @@ def limit_work():
 
 def simulate(scenario, seed=None):
     with limit_work():
-        return failsim.run(scenario, seed=seed)
+        return run_once(scenario, seed=seed)
 
 
 @cache

@@ -15,6 +15,7 @@ import failsim
 from failsim.scripts.lowering import shell_for_line
 from tests.commands.examples import BASE, PS, ROWS
 from tests.support.command_steps import step
+from tests.support.runs import run_once
 
 REPLACEMENTS = {"powershell": ("", "''", "$null", "0", "Nope", "a,b"), "cmd": ("", '""', "0", "Nope")}
 # Failing examples are left out, because only a script assumes that an unlisted key exists.
@@ -34,7 +35,7 @@ def mutate(line: str) -> Iterator[str]:
 def find_effect(steps: str) -> object:
     """The final state, or None if the step is invalid, fails or is not analyzed."""
     try:
-        result = failsim.run(failsim.loads(f"{BASE}steps:\n{steps}"))
+        result = run_once(failsim.loads(f"{BASE}steps:\n{steps}"))
     except failsim.ScenarioError:
         return None
     found = result.to_json()

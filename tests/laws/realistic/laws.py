@@ -20,6 +20,7 @@ from tests.laws.realistic.clusters import draw_layout, enforce_anti_affinity
 from tests.laws.realistic.history_laws import HISTORY_LAWS
 from tests.laws.realistic.observer import replay
 from tests.laws.realistic.scenarios import GAPS_MS, add_options, build, draw_scenario, draw_steps, time_of
+from tests.support.runs import run_once
 from tests.support.subnets import add_subnets
 
 HOUR_MS = 3_600_000
@@ -31,7 +32,7 @@ class ViolationError(AssertionError):
 
 def simulate(scenario, seed=None):
     """Run the scenario, and apply the laws of one history."""
-    run = failsim.run(scenario, seed=seed)
+    run = run_once(scenario, seed=seed)
     for law in HISTORY_LAWS:
         for violation in law(scenario, run.history):
             raise ViolationError(f"{law.__name__}: {violation}")

@@ -17,9 +17,9 @@ from click.testing import CliRunner
 import failsim
 from failsim.cli.init import init
 from failsim.explore.checker.search import StopSearch
-from failsim.gate.scenario_tests import RunSettings, judge_scenario
 from failsim.judge.failures.failure_wording import Found, Wanted
 from failsim.judge.failures.stored_failures import get_failure
+from failsim.routes.tests import RunSettings, judge_scenario
 from tests.laws.realistic.clusters import draw_layout, draw_registry
 
 BRANCHES = 300

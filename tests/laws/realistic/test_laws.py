@@ -12,6 +12,7 @@ from tests import sizes
 from tests.laws.realistic import history_laws
 from tests.laws.realistic.laws import LAWS, ViolationError, assert_law, check_seed
 from tests.support.regressions import regression
+from tests.support.runs import run_once
 
 
 @pytest.mark.sampled(one_in=5)
@@ -58,14 +59,14 @@ ERROR = events.ErrorCode("ERROR_RESOURCE_FAILED", 5038)
 def test_a_forged_history_breaks_the_law(law, kind, forged):
     commands = ["Stop-ClusterGroup A", "Move-ClusterGroup A -Node N3", "Start-ClusterGroup A"]
     scenario = with_rivals({"do": commands}, possible_owners=["N1", "N3"])
-    history = failsim.run(scenario).history
+    history = run_once(scenario).history
     assert not list(law(scenario, history))
     assert list(law(scenario, [replace(each, **forged) if isinstance(each, kind) else each for each in history]))
 
 
 @pytest.mark.slow
 def test_generated_scenarios_notice_addresses_that_ignore_their_subnet(monkeypatch):
-    run = failsim.run
+    run = run_once
 
     def run_with_bug(document, seed):
         scenario = failsim.loads(json.dumps(document))

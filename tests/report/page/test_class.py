@@ -2,13 +2,13 @@
 
 import pytest
 
-import failsim
 from failsim.cli import main
 from failsim.judge.wording import format_clock
 from failsim.report.page import comparison, page
 from failsim.report.page.registries import registries
 from tests.library import scenario, verdict_of
 from tests.report.page.conftest import PAINTED
+from tests.support.runs import run_once
 
 RECORD_LABELS = """() => {
     window.labels = [];
@@ -74,17 +74,17 @@ def test_arrow_keys_go_from_change_to_change_in_both_runs(opened):
 
 @pytest.mark.slow
 def test_expected_loss_has_no_check_mark(opened):
-    there = opened(page(failsim.run(scenario("offline-edit"))))
+    there = opened(page(run_once(scenario("offline-edit"))))
     assert there.locator(".outcome").get_attribute("class") == "outcome expected"
     assert there.locator(".outcome").inner_text() == "Result: lost, as expected"
-    there = opened(page(failsim.run(scenario("online-edit"))))
+    there = opened(page(run_once(scenario("online-edit"))))
     assert there.locator(".outcome").get_attribute("class") == "outcome passed"
 
 
 @pytest.mark.long
 @pytest.mark.slow
 def test_a_question_hides_its_answer_until_it_is_asked_for(opened):
-    run = failsim.run(scenario("offline-edit"))
+    run = run_once(scenario("offline-edit"))
     there = opened(page(run, guess=True))
     before = there.locator("body").inner_text().replace(there.locator(".choices").inner_text(), "")
     assert "reg add" in before
@@ -99,7 +99,7 @@ def test_a_question_hides_its_answer_until_it_is_asked_for(opened):
 @pytest.mark.long
 @pytest.mark.slow
 def test_a_prediction_reveals_the_answer(opened):
-    there = opened(page(failsim.run(scenario("offline-edit")), guess=True))
+    there = opened(page(run_once(scenario("offline-edit")), guess=True))
     there.get_by_role("button", name="Every change survives").click()
     assert there.inner_text(".prediction") == "You predicted: Every change survives."
     assert there.inner_text(".lead").startswith("Port = 8080 on NODE1 is lost.")
@@ -108,13 +108,13 @@ def test_a_prediction_reveals_the_answer(opened):
 @pytest.mark.long
 @pytest.mark.slow
 def test_projector_shows_the_registries_and_phone_shows_every_node(opened):
-    run = failsim.run(scenario("offline-edit"))
+    run = run_once(scenario("offline-edit"))
     for text in (page(run), comparison({"one": run, "other": run})):
         there = opened(text, width=1280)
         there.set_viewport_size({"width": 1280, "height": 800})
         box = there.locator("tr[data-row]").first.bounding_box()
         assert box["y"] + box["height"] <= 800
-    there = opened(page(failsim.run(scenario("node-by-node"))), width=390)
+    there = opened(page(run_once(scenario("node-by-node"))), width=390)
     cells = there.locator("tr[data-row]").first.locator("td")
     assert cells.count() == 6
     assert all(cells.nth(at).bounding_box()["x"] + cells.nth(at).bounding_box()["width"] <= 390 for at in range(6))

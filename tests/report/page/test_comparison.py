@@ -4,15 +4,15 @@ from __future__ import annotations
 
 import pytest
 
-import failsim
 from failsim.report.page import comparison
 from tests.library import scenario
 from tests.report.page.axe import assert_accessible
 from tests.report.page.conftest import Opened
+from tests.support.runs import run_once
 
 
 def compared(*policies: str) -> str:
-    return comparison({policy: failsim.run(scenario("offline-edit"), policy=policy) for policy in policies})
+    return comparison({policy: run_once(scenario("offline-edit"), policy=policy) for policy in policies})
 
 
 @pytest.mark.long
@@ -45,4 +45,4 @@ def test_comparison_page_is_accessible(opened: Opened) -> None:
 
 def test_comparing_a_single_run_is_rejected() -> None:
     with pytest.raises(ValueError, match="needs two or more runs"):
-        comparison({"overwrite": failsim.run(scenario("offline-edit"))})
+        comparison({"overwrite": run_once(scenario("offline-edit"))})

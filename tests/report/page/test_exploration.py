@@ -18,6 +18,7 @@ from failsim.report.page.exploration import build_exploration_data
 from tests.library import scenario
 from tests.report.page.axe import assert_accessible
 from tests.report.page.conftest import Opened
+from tests.support.runs import run_once
 
 pytestmark = pytest.mark.slow  # needs another program, or a package outside the extra `quick`
 
@@ -79,7 +80,7 @@ def slider(there: Page, window: str) -> Locator:
 def swept() -> str:
     result = sweep(scenario(SWEPT), seeds=20, jobs=1).to_json()
     shares = [share for each in result["writes"].values() for share in each["fates"].values()]
-    runs = {share["replay"]: failsim.run(scenario(SWEPT), seed=share["first_seed"]) for share in shares}
+    runs = {share["replay"]: run_once(scenario(SWEPT), seed=share["first_seed"]) for share in shares}
     return exploration(result, runs, loss_map=MAP)
 
 
@@ -101,7 +102,7 @@ def test_outcome_links_to_its_run(opened: Opened) -> None:
 
 @pytest.mark.long
 def test_check_page_shows_whether_each_write_depends_on_timing(opened: Opened) -> None:
-    there = opened(exploration(checked(), {"b": failsim.run(scenario("offline-edit"))}))
+    there = opened(exploration(checked(), {"b": run_once(scenario("offline-edit"))}))
     assert said(there, ".exploration .fates") == "edit depends on the timing: kept, lost"
     assert "14 timings (complete search)" in said(there, ".exploration")
     assert said(there, ".answer .expected h2").startswith("PASS: ")
@@ -136,7 +137,7 @@ def test_no_success_is_claimed_without_expectations(opened: Opened) -> None:
 @pytest.mark.long
 def test_the_counterexample_opens(opened: Opened) -> None:
     lost = checked(passed=False, failures=["writes: edit: expected kept, found lost"], counterexample="b")
-    there = opened(exploration(lost, {"b": failsim.run(scenario("offline-edit"))}))
+    there = opened(exploration(lost, {"b": run_once(scenario("offline-edit"))}))
     top = there.locator("article.run").bounding_box()
     assert top is not None
     assert top["y"] < 230
@@ -175,7 +176,7 @@ def test_map_shows_the_fate_at_every_instant(opened: Opened) -> None:
 @pytest.mark.long
 def test_keyboard_jumps_to_fate_boundaries(opened: Opened) -> None:
     """Each key is the slider's alone: no run is stepped by it."""
-    there = opened(exploration(checked(), {"b": failsim.run(scenario("offline-edit"))}, loss_map=MAP))
+    there = opened(exploration(checked(), {"b": run_once(scenario("offline-edit"))}, loss_map=MAP))
     there.get_by_role("button", name="Show run: lost").click()
     first, labels = slider(there, "step 1"), []
     for key in ("Home", "PageUp", "PageUp", "Shift+ArrowLeft", "PageDown", "ArrowRight", "End"):
@@ -267,6 +268,6 @@ def test_sweep_page_is_accessible(scheme: str, opened: Opened) -> None:
 @pytest.mark.parametrize("scheme", ["light", "dark"])
 def test_check_page_is_accessible(scheme: str, opened: Opened) -> None:
     lost = checked(passed=False, failures=["edit: expected kept"], counterexample="b", left=["7 forks"], complete=False)
-    there = opened(exploration(lost, {"b": failsim.run(scenario("offline-edit"))}, loss_map=MAP), scheme=scheme)
+    there = opened(exploration(lost, {"b": run_once(scenario("offline-edit"))}, loss_map=MAP), scheme=scheme)
     there.locator(".loss-map summary").click()
     assert_accessible(there)

@@ -22,6 +22,7 @@ from tests.library import ROOT, scenario
 from tests.report.page.axe import assert_accessible
 from tests.report.page.conftest import LAYOUTS, Opened
 from tests.support.hostile_verdict import hostile
+from tests.support.runs import run_once
 
 pytestmark = pytest.mark.slow  # needs another program, or a package outside the extra `quick`
 
@@ -45,11 +46,11 @@ SUITE = {
 
 
 def failing() -> Verdict:
-    return failsim.run(failsim.loads(EDIT.replace("{fate: lost, cause: offline-edit}", "kept")))
+    return run_once(failsim.loads(EDIT.replace("{fate: lost, cause: offline-edit}", "kept")))
 
 
 def lines() -> str:
-    verdicts = {"a.html": failsim.run(scenario("online-edit")), "b.html": failing(), "c.html": hostile()}
+    verdicts = {"a.html": run_once(scenario("online-edit")), "b.html": failing(), "c.html": hostile()}
     return index(verdicts, {"b.html": ["b.md", "b.trace.json"]})
 
 
@@ -74,13 +75,13 @@ def test_a_failure_says_what_and_why_below_its_picture(opened: Opened) -> None:
 
 
 def test_a_healthy_cluster_is_not_drawn_as_a_failure() -> None:
-    healthy = failsim.run(failsim.loads(CLUSTER + "expect: {roles: {Web: {online: false}}}\n"))
-    page = index({"a.html": healthy, "b.html": failsim.run(scenario("online-edit"))}, {})
+    healthy = run_once(failsim.loads(CLUSTER + "expect: {roles: {Web: {online: false}}}\n"))
+    page = index({"a.html": healthy, "b.html": run_once(scenario("online-edit"))}, {})
     assert 'id="data">null<' in page
 
 
 def test_a_role_that_stays_down_has_no_check_mark() -> None:
-    page = index({"a.html": failsim.run(failsim.loads(STAYS_DOWN))}, {})
+    page = index({"a.html": run_once(failsim.loads(STAYS_DOWN))}, {})
     assert '<td class="outcome expected">PASS: Web is down at the end</td>' in page
 
 
@@ -95,13 +96,13 @@ def test_a_role_that_stays_down_has_no_check_mark() -> None:
 def test_a_limit_is_beside_the_figure_that_it_limits(limit: str, cell: str, opened: Opened) -> None:
     text = CLUSTER.replace("{Site: {}}", "{Site: {properties: {RestartDelay: 0, RestartThreshold: 5}}}")
     text += "steps: [{at: 1s, fault: fail, resource: Site}, {at: 1min, fault: fail, resource: Site}]\n"
-    run = failsim.run(failsim.loads(f"{text}expect: {{roles: {{Web: {{{limit}}}}}}}"))
+    run = run_once(failsim.loads(f"{text}expect: {{roles: {{Web: {{{limit}}}}}}}"))
     assert " ".join(opened(index({"a.html": run}, {})).inner_text("tbody td:last-child").split()) == cell
 
 
 @pytest.mark.long
 def test_a_large_suite_folds_all_but_its_worst_failures_except_on_paper(opened: Opened) -> None:
-    bad, good = (build_row("a.html", run, ()) for run in (failing(), failsim.run(scenario("online-edit"))))
+    bad, good = (build_row("a.html", run, ()) for run in (failing(), run_once(scenario("online-edit"))))
     page = render_index([row._replace(file=f"t.yaml::{number}") for row in (good, bad) for number in range(1000)])
     assert len(page) < 2000 * 400
     there = opened(page)
@@ -113,7 +114,7 @@ def test_a_large_suite_folds_all_but_its_worst_failures_except_on_paper(opened: 
 
 
 def test_an_assumption_follows_the_result() -> None:
-    page = index({"a.html": failsim.run(scenario("12-forced-quorum"))}, {})
+    page = index({"a.html": run_once(scenario("12-forced-quorum"))}, {})
     assert '<p class="what"><bdi>edit lost</bdi></p><p class="note"><bdi>Assumed: W1 stays down' in page
 
 
@@ -144,7 +145,7 @@ def test_a_suite_starts_with_its_block_and_its_worst_outage(suite: str, opened: 
 
 
 def test_expected_loss_is_listed_without_a_check_mark() -> None:
-    page = index({"a.html": failsim.run(scenario("offline-edit"))}, {})
+    page = index({"a.html": run_once(scenario("offline-edit"))}, {})
     assert '<td class="outcome expected">PASS: lost, as expected</td>' in page
     assert "<h1>PASS: 1 of 1 scenario passed.</h1>" in page
 

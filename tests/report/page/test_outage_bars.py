@@ -11,6 +11,7 @@ from failsim.report.page.failed_line import quote_failed_line
 from failsim.report.timeline import timeline
 from tests.library import NAMES, verdict_of
 from tests.report.page.axe import assert_accessible
+from tests.support.runs import run_once
 
 CRASH = "{at: 10s, fault: crash, node: N1}"
 BLACKOUT = CRASH, "{at: 10s, fault: crash, node: N2}", "{at: 10s, fault: crash, node: N3}"
@@ -30,7 +31,7 @@ expect:
 
 
 def run(*steps, roles=2):
-    return failsim.run(failsim.loads(write_scenario(*steps, roles=roles)))
+    return run_once(failsim.loads(write_scenario(*steps, roles=roles)))
 
 
 @pytest.mark.long
@@ -59,7 +60,7 @@ def test_nothing_is_detected_while_all_nodes_are_down(booted, phases):
 def test_a_limit_for_each_outage_is_drawn_on_the_longest():
     text = write_scenario("{at: 1s, fault: fail, resource: S1}", CRASH)
     (total, *_), (longest, *_) = (
-        list_outage_bars(failsim.run(failsim.loads(each)), as_limited=True)
+        list_outage_bars(run_once(failsim.loads(each)), as_limited=True)
         for each in (text, text.replace("max_downtime", "max_outage"))
     )
     assert (total.text, longest.text) == ("2 outages, 27 s in all", "longest outage 21 s (2 outages, 27 s in all)")
@@ -69,7 +70,7 @@ def test_a_limit_for_each_outage_is_drawn_on_the_longest():
 
 def test_the_wait_for_a_retry_counts_as_waiting():
     text = write_scenario("{at: 10s, fault: unavailable, resource: S1}", "{expect: {roles: {R1: {online: true}}}}")
-    (bar,) = list_outage_bars(failsim.run(failsim.loads(text), until="5min"))
+    (bar,) = list_outage_bars(run_once(failsim.loads(text), until="5min"))
     *_, wait, last = bar.segments
     assert (wait.phase, wait.end, last.start) == ("waiting", 300_000_000, 300_000_000)
     assert (bar.limits, bar.failed_steps) == (((11_000_000, "limit 11 s"),), ((0, "step 2 fails"),))
@@ -95,7 +96,7 @@ cluster:
   groups: {Cluster Group: {owner: A, resources: {Q: {type: Physical Disk}}}}
 steps:
 """ + "".join(f"- {{at: 1s, fault: {fault}}}\n" for fault in faults)
-    last = {span.row[0]: span.what for span in timeline(failsim.run(failsim.loads(text), until="2s")).quorum}
+    last = {span.row[0]: span.what for span in timeline(run_once(failsim.loads(text), until="2s")).quorum}
     assert (last["disk witness"], last["votes"][:6]) == (witness, votes)
 
 
@@ -108,11 +109,11 @@ def test_pages_and_figures_have_the_same_colors():
 def test_the_failed_line_is_quoted_only_from_a_file(tmp_path):
     path = tmp_path / "crash.yaml"
     path.write_text(write_scenario(CRASH))
-    assert quote_failed_line(failsim.run(path)) == ("crash.yaml:6", "R1: max_downtime: 11s")
+    assert quote_failed_line(run_once(path)) == ("crash.yaml:6", "R1: max_downtime: 11s")
     path.write_text(
         write_scenario(CRASH, "\n  {expect: {roles: {all: {online: true}}}, within: 5s}").replace("11s", "1h")
     )
-    assert quote_failed_line(failsim.run(path))[0] == "crash.yaml:4"
+    assert quote_failed_line(run_once(path))[0] == "crash.yaml:4"
     assert quote_failed_line(run(CRASH)) == ()
 
 
@@ -127,7 +128,7 @@ cluster:
   groups: {App: {resources: {Service: {type: Generic Service}}}}
 steps: [{at: 10s, fault: unavailable, network: A}, {at: 10s, fault: unavailable, network: B}]
 """
-    spans = timeline(failsim.run(failsim.loads(text))).quorum
+    spans = timeline(run_once(failsim.loads(text))).quorum
     assert [span.what for span in spans if span.row[0] == "votes"][1] == "1 of 3 votes (E1)"
 
 
@@ -157,7 +158,7 @@ def test_the_failed_line_of_a_suite_has_values_for_its_placeholders(tmp_path):
     path.write_text(
         write_scenario(*BLACKOUT).replace("R1:\n", "<role>:\n").replace("11s", "<limit>") + "for_each: role"
     )
-    place, text = quote_failed_line(failsim.run(failsim.find_scenarios(str(path))[0]))
+    place, text = quote_failed_line(run_once(failsim.find_scenarios(str(path))[0]))
     assert (place, text) == ("crash.yaml:6", "roles: R0: expected at most 600 s of downtime")
 
 

@@ -16,6 +16,7 @@ from tests.library import NAMES, scenario, verdict_of
 from tests.report.page.axe import assert_accessible
 from tests.report.page.conftest import LAYOUTS, Opened
 from tests.report.page.registries import folds, shown, text_of
+from tests.support.runs import run_once
 
 pytestmark = pytest.mark.slow  # needs another program, or a package outside the extra `quick`
 
@@ -201,7 +202,7 @@ registry:
   all: {HKLM\SOFTWARE\Shop: {Open: 1}, HKLM\SOFTWARE\Shop\Till: {Float: 50}}
 steps: [{at: 10s, do: 'reg add HKLM\SOFTWARE\Shop\Till /v Float /t REG_DWORD /d 70 /f'}]
 """
-    there = opened(page(failsim.run(failsim.loads(scenario_text))), at="#at=30")
+    there = opened(page(run_once(failsim.loads(scenario_text))), at="#at=30")
     there.locator("[data-part=all-values]").check()
     heads = there.locator("table.values thead bdi").all_inner_texts()
     assert heads == ["Checkpoint of R (Shop)", "Checkpoint of R (Till)", "NODE1"]
@@ -225,7 +226,7 @@ def test_run_page_is_accessible(scheme: str, width: int, opened: Opened) -> None
 def test_library_page_is_small_and_deterministic(name: str) -> None:
     text = page(verdict_of(name))
     assert len(text) < 1_000_000
-    assert text == page(failsim.run(scenario(name)))
+    assert text == page(run_once(scenario(name)))
     assert text.isascii()
 
 

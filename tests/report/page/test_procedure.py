@@ -14,12 +14,13 @@ from tests.library import ROOT
 from tests.report.page.axe import assert_accessible
 from tests.runbook.procedures import PROCEDURES
 from tests.support.license_server import CLUSTER, EDIT
+from tests.support.runs import run_once
 
 LOST = next(each for each in PROCEDURES if each.file == "list.txt")
 
 
 def page():
-    verdict = failsim.run(failsim.runbook(LOST.file, failsim.loads(LOST.cluster), text=LOST.text))
+    verdict = run_once(failsim.runbook(LOST.file, failsim.loads(LOST.cluster), text=LOST.text))
     return render_procedure_page(verdict, LOST.text, "1. better <b>", ["one run"])
 
 
@@ -44,7 +45,7 @@ def test_procedure_page_is_accessible(opened):
 @pytest.mark.slow
 def test_unresolved_line_and_its_run_have_no_check_mark(opened):
     text = f"{EDIT} & widget.exe"
-    verdict = failsim.run(failsim.runbook("ticket.txt", CLUSTER.load(), text=text))
+    verdict = run_once(failsim.runbook("ticket.txt", CLUSTER.load(), text=text))
     shown = opened(render_procedure_page(verdict, text, None, ["one run"]))
     assert shown.locator(".passed").count() == 0
     assert shown.locator("h1").inner_text() == "INCONCLUSIVE: 1 line could not be analyzed."
@@ -137,7 +138,7 @@ def test_the_headline_is_large_and_each_result_has_a_color(opened, tmp_path):
 @pytest.mark.slow
 def test_the_copy_button_copies_the_exact_script(opened):
     corrected = 'if ($a -lt 1) {\r\n\techo "<b> caf\u00e9 & \\ {{title}}"\r\n}\r\n'
-    verdict = failsim.run(failsim.runbook(LOST.file, failsim.loads(LOST.cluster), text=LOST.text))
+    verdict = run_once(failsim.runbook(LOST.file, failsim.loads(LOST.cluster), text=LOST.text))
     shown = opened(render_procedure_page(verdict, LOST.text, corrected, []))
     shown.evaluate("() => { navigator.clipboard.writeText = async (text) => { window.clipboard = text; }; }")
     shown.locator(".approval").get_by_role("button", name="Copy").click()

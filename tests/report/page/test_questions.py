@@ -10,6 +10,7 @@ import failsim
 from failsim.report.console.exercise import show_exercise
 from failsim.report.page import page
 from tests.library import ROOT, scenario, verdict_of
+from tests.support.runs import run_once
 
 
 def ask(verdict):
@@ -20,7 +21,7 @@ def ask(verdict):
 
 def test_a_question_states_a_policy_that_windows_does_not_have():
     assert "The policy is 'merge', which Windows does not have" in ask(verdict_of("merge-conflict"))
-    assert "The policy is 'quarantine'" in ask(failsim.run(scenario("offline-edit"), policy="quarantine"))
+    assert "The policy is 'quarantine'" in ask(run_once(scenario("offline-edit"), policy="quarantine"))
     assert "policy" not in ask(verdict_of("offline-edit"))
 
 
@@ -33,7 +34,7 @@ def test_a_question_shows_the_log_entries_and_the_wrong_clock():
 def test_a_question_hides_output_that_gives_the_answer_away():
     text = (ROOT / "scenarios" / "01-edit-while-offline.yaml").read_text(encoding="utf-8").partition("expect:")[0]
     text += r"  - {at: 1min, on: NODE1, do: 'reg query HKLM\SOFTWARE\Contoso\Spooler'}"
-    assert "Output" not in ask(failsim.run(failsim.loads(text)))
+    assert "Output" not in ask(run_once(failsim.loads(text)))
 
 
 @pytest.mark.long

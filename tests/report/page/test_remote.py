@@ -4,17 +4,17 @@ from functools import cache
 
 import pytest
 
-import failsim
 from failsim.report.page import comparison, page
 from tests.library import scenario
 from tests.report.page.conftest import scroll_after
+from tests.support.runs import run_once
 
 pytestmark = [pytest.mark.long, pytest.mark.slow]
 
 
 @cache
 def build_page(kind):
-    runs = {policy: failsim.run(scenario("offline-edit"), policy=policy) for policy in ("overwrite", "merge")}
+    runs = {policy: run_once(scenario("offline-edit"), policy=policy) for policy in ("overwrite", "merge")}
     return page(runs["overwrite"]) if kind == "run" else comparison(runs)
 
 

@@ -11,10 +11,10 @@ from tempfile import TemporaryDirectory
 import pytest
 import yaml
 
-import failsim
 from failsim.report.page import page
 from failsim.report.picture import find_opening
 from tests.report.page.conftest import PAINTED
+from tests.support.runs import run_once
 
 KEY = r"SOFTWARE\Tailspin Toys\Booking Engine"
 
@@ -85,7 +85,7 @@ def fail(cluster, how):
     """Return a failing run: the crash of a role's owner, or an edit while that role is offline."""
     with TemporaryDirectory() as folder:
         Path(folder, "cluster.yaml").write_text(CLUSTERS[cluster], encoding="utf-8")
-        begin = failsim.run(Path(folder, "cluster.yaml")).begin
+        begin = run_once(Path(folder, "cluster.yaml")).begin
         keys = {begin.resources[each.resource].group: each.key for each in begin.checkpoints}
         role = next(iter(keys), None) or list(begin.groups)[-1]
         owner = begin.groups[role].owner
@@ -102,7 +102,7 @@ def fail(cluster, how):
             expect = {"changes": "survive"}
         document = {"scenario": f"A test of {role}", "cluster": "cluster.yaml", "steps": steps, "expect": expect}
         Path(folder, "test.yaml").write_text(yaml.safe_dump(document), encoding="utf-8")
-        result = failsim.run(Path(folder, "test.yaml"))
+        result = run_once(Path(folder, "test.yaml"))
         return result, page(result), role, owner
 
 

@@ -7,13 +7,13 @@ from typing import TYPE_CHECKING
 
 import pytest
 
-import failsim
 from failsim.cli import main
 from failsim.report.page import comparison, page
 from failsim.report.page.document import read_asset
 from failsim.report.page.lanes import lanes
 from tests.library import ROOT, scenario, verdict_of
 from tests.report.page.conftest import PAINTED, Opened
+from tests.support.runs import run_once
 
 if TYPE_CHECKING:
     from playwright.sync_api import Page
@@ -66,7 +66,7 @@ def test_loss_is_stated_with_its_values(opened: Opened) -> None:
 
 @pytest.mark.slow
 def test_kept_change_does_not_lead_a_failed_run(opened: Opened) -> None:
-    there = opened(page(failsim.run(scenario("offline-edit"), policy="merge")))
+    there = opened(page(run_once(scenario("offline-edit"), policy="merge")))
     assert there.locator(".answer h2").inner_text().startswith("FAIL: ")
     assert "kept" not in there.locator(".lead").inner_text()
     assert there.locator(".cluster-panel .hypothetical").is_visible()
@@ -124,7 +124,7 @@ def test_phone_shows_the_values_with_the_slider(opened: Opened) -> None:
 @pytest.mark.slow
 def test_comparison_leads_with_the_run_that_differs(opened: Opened) -> None:
     policies = ("overwrite", "quarantine", "merge")
-    there = opened(comparison({each: failsim.run(scenario("offline-edit"), policy=each) for each in policies}))
+    there = opened(comparison({each: run_once(scenario("offline-edit"), policy=each) for each in policies}))
     assert there.locator(".run h2").all_inner_texts() == ["merge", "overwrite", "quarantine"]
     assert there.locator(".comparison th:has(.hypothetical) bdi").all_inner_texts() == ["merge", "quarantine"]
     assert "Windows Server always uses overwrite" in there.locator(".comparison").inner_text()

@@ -11,6 +11,7 @@ from failsim.registry import Value
 from failsim.registry.values import Type
 from tests import sizes
 from tests.support.clusters import STRING_VALUE
+from tests.support.runs import run_once
 from tests.syntax.quoting import cases
 
 LOOP = "setlocal enabledelayedexpansion\nfor %%i in (1) do (\n{}\n)"
@@ -31,7 +32,7 @@ def read_back(reader: str, event: events.Write) -> None:
         scenario = STRING_VALUE.steps(line).load()
     else:
         scenario = failsim.runbook(file, STRING_VALUE.load(), text=frame.format(line))
-    run = failsim.run(scenario)
+    run = run_once(scenario)
     made = [(each.key, each.value, each.data) for each in run.history if isinstance(each, events.Write)]
     assert made[-1:] == [(event.key, event.value, event.data)], line
     assert not run.unresolved, line

@@ -11,6 +11,7 @@ import failsim
 from failsim.registry import EMPTY, Value, write_reg
 from tests.support.clusters import STRING_VALUE
 from tests.support.command_line import called
+from tests.support.runs import run_once
 from tests.syntax.quoting import cases
 
 ADD = r'reg add "\\N1\HKLM\SOFTWARE\Contoso" /v Site /t REG_SZ /d'
@@ -26,7 +27,7 @@ OFFLINE, ONLINE = 'cluster resource "R" /offline /wait', 'cluster resource "R" /
 )
 def test_advice_for_a_script_is_in_its_language(file: str, data: str, shell: str, line: str) -> None:
     text = f"{OFFLINE}\n{ADD} {data} /f\n{ONLINE}\n"
-    (write,) = failsim.run(failsim.runbook(file, STRING_VALUE.load(), text=text)).writes
+    (write,) = run_once(failsim.runbook(file, STRING_VALUE.load(), text=text)).writes
     assert write.advice == (ONLINE, line, OFFLINE)
     assert (write.advised.tried, write.to_json()["advised"]["shell"]) == (True, shell)
 

@@ -19,11 +19,22 @@ RESOURCES_PER_UNIT = 25
 
 SEARCH_SHARE = 0.8
 
+DEFAULT_BUDGET = 80_000
+"""The limit of a search that nobody has asked for. It takes about 10 s, and proves nearly all tests."""
+
+LIMIT_REACHED = (
+    "the search reached its limit of work. For a proof without a limit, use 'failsim check' or --check. "
+    f"To accept a sample of timings, add --budget {DEFAULT_BUDGET}"
+)
+
 
 @dataclass(slots=True)
 class Budget:
+    """`is_stated`: the user has set it, and so accepts a sample of timings in place of a proof."""
+
     total: int
     spent: int = 0
+    is_stated: bool = True
 
     @property
     def left(self) -> int:
@@ -34,9 +45,9 @@ _BUDGET: ContextVar[Budget | None] = ContextVar("budget", default=None)
 
 
 @contextmanager
-def use_budget(total: int | None) -> Iterator[Budget | None]:
+def use_budget(total: int | None, *, is_stated: bool = True) -> Iterator[Budget | None]:
     """Give the block this many units of work; None means no limit."""
-    token = _BUDGET.set(None if total is None else Budget(total))
+    token = _BUDGET.set(None if total is None else Budget(total, is_stated=is_stated))
     try:
         yield _BUDGET.get()
     finally:
@@ -45,6 +56,11 @@ def use_budget(total: int | None) -> Iterator[Budget | None]:
 
 def has_budget() -> bool:
     return _BUDGET.get() is not None
+
+
+def accepts_sample() -> bool:
+    budget = _BUDGET.get()
+    return budget is not None and budget.is_stated
 
 
 def spend(units: int) -> None:
@@ -72,4 +88,6 @@ def restore_reserve() -> None:
 def explain_spent(share: float = 1) -> str:
     """Return a reason to stop if this share of the budget is spent, and otherwise an empty string."""
     budget = _BUDGET.get()
-    return f"--budget {budget.total} was reached" if budget and budget.spent >= budget.total * share else ""
+    if budget is None or budget.spent < budget.total * share:
+        return ""
+    return f"--budget {budget.total} was reached" if budget.is_stated else LIMIT_REACHED

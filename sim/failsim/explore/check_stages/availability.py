@@ -5,6 +5,7 @@ from __future__ import annotations
 from msgspec.structs import replace
 
 from failsim.driver.core.witness_holder import list_holder_choices
+from failsim.driver.run import choose_ending
 from failsim.explore.check_result import Check, CheckedOutcome
 from failsim.explore.check_stages.examples import make_example
 from failsim.explore.checker.availability import AvailabilitySearch, Guarantee, search_availability
@@ -18,13 +19,20 @@ from failsim.explore.runs.accounts import describe_unresolved
 from failsim.explore.runs.endings import Endings
 from failsim.explore.runs.token import decode_token
 from failsim.explore.samples import Samples
-from failsim.history.notes import select_assumptions
+from failsim.history.notes import UNCHECKED_OUTAGE, list_accepted, select_assumptions
+from failsim.history.run_facts import Ending
 from failsim.judge.failures.failure import Failure
 from failsim.judge.failures.failure_wording import Found
+from failsim.scenario.model import Scenario
 from failsim.syntax.sequences import distinct
 
 UNASKED = 1_000
-"""Without expectations for availability, its search stops after this many branches, divided by the resources."""
+"""If it decides no verdict, the search for availability stops after this many branches, divided by the resources."""
+
+
+def guards_roles(scenario: Scenario) -> bool:
+    """Return whether a role that is left down in some timing would fail the scenario without an expectation."""
+    return choose_ending(scenario) is not Ending.UNJUDGED and UNCHECKED_OUTAGE not in list_accepted(scenario.notes)
 
 
 def needs_one_search(work: CheckJob) -> bool:
@@ -45,17 +53,22 @@ def needs_one_search(work: CheckJob) -> bool:
 
 
 def run_availability_search(
-    work: CheckJob, at_most: int, progress: Progress | None, checked: Check | None, seeks_worst: bool
+    work: CheckJob,
+    at_most: int,
+    progress: Progress | None,
+    checked: Check | None,
+    seeks_worst: bool,
+    *,
+    is_needed: bool,
 ) -> tuple[AvailabilitySearch, str | None, int]:
-    """Return the search, why it stopped, and its branches. Unless availability is expected, the search is brief.
+    """Return the search, why it stopped, and its branches. Unless it `is_needed` for the verdict, it is brief.
 
     `checked`: the result of the search for writes; None if this search is to answer for that one too.
     """
     scenario = work.scenario
     branches = 0
-    is_expected = scenario.expect.has_availability
     # The more resources, the longer each branch takes.
-    limit = at_most if is_expected else min(at_most, UNASKED // max(1, len(scenario.cluster.resources)))
+    limit = at_most if is_needed else min(at_most, UNASKED // max(1, len(scenario.cluster.resources)))
 
     def count_branch() -> None:
         nonlocal branches
@@ -74,7 +87,7 @@ def run_availability_search(
             search.endings = Endings()
         elif checked.interrupted:
             raise StopSearch(INTERRUPTED)
-        search.explore(count_branch, is_brief=not (is_expected or checked is None or checked.complete))
+        search.explore(count_branch, is_brief=not (is_needed or checked is None or checked.complete))
 
     return *search_availability(work, explore, kind=SearchByRoles), branches
 
@@ -86,18 +99,19 @@ def with_availability(
     search: AvailabilitySearch,
     stop_reason: str | None,
     branches: int,
+    *,
+    is_needed: bool,
 ) -> Check:
-    """Add the results of the search for availability. Unless it is expected, it decides no verdict."""
+    """Add the results of the search for availability. Unless it `is_needed`, it decides no verdict."""
     scenario = checked.scenario
-    is_expected = scenario.expect.has_availability
     interrupted = checked.interrupted or stop_reason == INTERRUPTED
 
     # A random run may show a failure that the incomplete search did not reach.
-    if samples is not None and is_expected and not interrupted and (stop_reason or search.reasons):
+    if samples is not None and is_needed and not interrupted and (stop_reason or search.reasons):
         for run in samples.runs:
             search.add_run(run)
 
-    reasons = incomplete_reasons(0, search.reasons, at_most, stop_reason) if is_expected or interrupted else ()
+    reasons = incomplete_reasons(0, search.reasons, at_most, stop_reason) if is_needed or interrupted else ()
     unfinished = distinct(checked.unfinished + reasons)
     failing = dict(_find_worst_example(checked.job, *each) for each in search.failures().items())
     availability = search.result()

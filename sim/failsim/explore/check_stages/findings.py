@@ -2,44 +2,81 @@
 
 from __future__ import annotations
 
-from collections.abc import Callable
+from collections.abc import Callable, Iterable, Iterator
+from itertools import chain
 
 from msgspec.structs import replace
 
-from failsim.explore.check_result import Check, accept_sample
-from failsim.explore.check_stages.examples import replay_witnesses
+from failsim.explore.check_result import Check, CheckedOutcome, accept_sample
+from failsim.explore.check_stages.examples import make_example, replay_witnesses
 from failsim.explore.checker.strategy import CheckJob
 from failsim.explore.runs.accounts import describe_unresolved
 from failsim.explore.runs.nothing_checked import find_script_error, judge_only_case
-from failsim.explore.runs.rerun import RunResult
+from failsim.explore.runs.rerun import RunResult, replay_recipe
+from failsim.explore.runs.token import decode_token
+from failsim.explore.samples import Samples
 from failsim.history.notes import INEFFECTIVE_FAULT, select_assumptions, select_warnings
 from failsim.judge.findings.warnings import list_unreached
+from failsim.judge.result import Standard
 from failsim.judge.verdict import Verdict
+from failsim.syntax.sequences import distinct
 
 
 def with_other_findings(checked: Check, work: CheckJob, run_default: Callable[[], RunResult]) -> Check:
     """Add what no expectation reports: warnings, and a pass that has checked no change."""
     scenario = work.scenario
     if scenario.case is None and checked.schedules and not checked.interrupted:
-        default = run_default().verdict()
-        checked = with_warnings(checked, default)
+        checked = with_warnings(checked, work, run_default())
         if accept_sample(checked).passed and scenario.expect.changes is not None:
-            checked = _require_a_checked_change(checked, default)
+            checked = _require_a_checked_change(checked, run_default().verdict())
     return checked
 
 
-def with_warnings(checked: Check, default: Verdict) -> Check:
+def with_warnings(checked: Check, work: CheckJob, default: RunResult) -> Check:
     """Add the warnings that need a history, which the search does not keep."""
+    runs = [default, *_rerun_examples(checked, work)]
+    if checked.unfinished or checked.part is not None:  # a part says nothing about the other roles
+        runs += Samples(work).runs
+    verdicts = [run.verdict() for run in runs]
+
     # In another timing, a fault may have no effect only because an optional one came first.
-    notes = default.scenario_notes
-    examples = (note for run in (default, *replay_witnesses(checked)) for note in run.step_warnings)
+    notes = verdicts[0].scenario_notes
+    found = (note for verdict in verdicts for note in (*verdict.step_warnings, *verdict.outage_warnings))
     unreached = list_unreached(default.monitor, checked.not_reached)
-    return replace(
+    checked = replace(
         checked,
         assumed_settings=select_assumptions(*notes, *checked.assumed_settings),
         fault_notes=tuple(note for note in notes if note.code == INEFFECTIVE_FAULT),
-        run_warnings=(*select_warnings(*notes), *examples, *checked.run_warnings, *unreached),
+        run_warnings=(*select_warnings(*notes), *found, *checked.run_warnings, *unreached),
     )
+    return replace(checked, warning_examples=_find_warning_examples(checked, work, runs))
+
+
+def _rerun_examples(checked: Check, work: CheckJob) -> Iterator[RunResult]:
+    """Rerun the shortest schedule of each fate, of each failure, and of each role that stays down."""
+    fates = (outcome for writes in checked.writes.values() for outcome in writes.fates.values())
+    tokens = [outcome.replay for outcome in (*fates, *checked.failing.values(), *checked.unlabeled.values())]
+    if checked.availability is not None:
+        tokens += (each.replay for each in checked.availability.comes_back.values() if each.always is False)
+    for token in distinct(filter(None, tokens)):
+        yield replay_recipe(decode_token(token, checked.scenario), checked.scenario)
+
+
+def _find_warning_examples(checked: Check, work: CheckJob, runs: Iterable[RunResult]) -> dict[str, CheckedOutcome]:
+    """The search keeps no schedule for a rejected step, so a sample of timings may have to supply one."""
+    wanted = {note.code for note in checked.held_to(Standard.FINDINGS).failing_warnings}
+    examples: dict[str, CheckedOutcome] = {}
+    candidates = chain(runs, _list_samples(work))
+    while wanted - examples.keys() and (run := next(candidates, None)):
+        for note in run.verdict().held_to(Standard.FINDINGS).failing_warnings:
+            if note.code not in examples:
+                examples[note.code] = make_example(work, run)
+    return examples
+
+
+def _list_samples(work: CheckJob) -> Iterator[RunResult]:
+    """Make the runs only if they are needed."""
+    yield from Samples(work).runs
 
 
 def _require_a_checked_change(checked: Check, default: Verdict) -> Check:

@@ -7,9 +7,7 @@ from functools import cache, partial
 
 from msgspec.structs import replace
 
-from failsim.explore.branch_limit import BranchLimit
 from failsim.explore.check_result import Check, CheckedOutcome, CheckedWrites
-from failsim.explore.check_stages.availability import UNASKED
 from failsim.explore.check_stages.examples import make_example
 from failsim.explore.checker.search import Progress
 from failsim.explore.checker.strategy import CheckJob
@@ -17,12 +15,15 @@ from failsim.explore.reruns.deciding import read_examples
 from failsim.explore.samples import Samples
 from failsim.history.expect import PROCEDURE, Expect
 from failsim.scenario.loading.expectations import add_default_labels
+from failsim.syntax.sequences import distinct
 
 
-def with_unlabeled_writes(checked: Check, work: CheckJob, progress: Progress | None, *, only_losses: bool) -> Check:
+def with_unlabeled_writes(
+    checked: Check, work: CheckJob, at_most: int, progress: Progress | None, *, only_losses: bool
+) -> Check:
     """Add the writes of steps without a label, as `step N`. The search does not follow them.
 
-    They come from random runs and, unless `only_losses`, from a brief search of a copy that has labels.
+    They come from random runs and, unless `only_losses`, from a search of a copy that has labels.
     """
     scenario = work.scenario
     has_unlabeled = any(step.label is None and step.may_write for step in scenario.steps)
@@ -35,7 +36,9 @@ def with_unlabeled_writes(checked: Check, work: CheckJob, progress: Progress | N
     if not (only_losses or is_complete) and any(run.verdict().unlabeled_fates for run in (*runs, *samples)):
         steps = add_default_labels(scenario.steps, PROCEDURE)
         labeled = replace(scenario, steps=steps, expect=Expect(in_steps=scenario.expect.in_steps))
-        other = checked.recheck(work, labeled, progress=BranchLimit(UNASKED, progress), only_expected=True)
+        other = checked.recheck(work, labeled, at_most=at_most, progress=progress, only_expected=True)
+        unfinished = distinct((*checked.unfinished, *other.unfinished))
+        checked = replace(checked, unfinished=unfinished, left=distinct((*unfinished, *checked.left)))
         is_complete = other.complete
         tokens = (shown.replay for writes in other.writes.values() for shown in writes.fates.values())
         runs += map(work.run, read_examples(labeled, tokens))

@@ -13,9 +13,6 @@ from collections.abc import Iterable, Sequence
 from contextlib import suppress
 from difflib import get_close_matches
 from itertools import pairwise
-from typing import Self
-
-from msgspec.structs import replace
 
 from failsim.checkpoint.policy import Policy
 from failsim.driver.run import make_choice_source
@@ -53,7 +50,6 @@ from failsim.history.notes import (
     select_warnings,
 )
 from failsim.json_types import Frozen, JsonObject
-from failsim.judge.failures.failure import fail_warnings
 from failsim.judge.failures.uncertainty import CERTAIN
 from failsim.judge.findings.warnings import list_unchecked_losses, list_unreached
 from failsim.judge.loss_picture import LossPicture
@@ -84,16 +80,17 @@ class LossMap(SearchResult, kw_only=True):
     parts: tuple[FateRegion, ...]
     summed: bool
     schedules: int
-    failures: tuple[str, ...] = ()
     recorded_lines: tuple[str, ...] = ()
     interrupted: bool = False
     deciding: ScenarioNotes = ()  # the assumed settings that change the result of a sample of timings
     picture: LossPicture | None = None  # of a complete map with one window
 
     @property
-    def failure_lines(self) -> tuple[str, ...]:
-        """`failures` with their records (`recorded_lines`), unless a program has replaced them."""
-        return self.recorded_lines if self.recorded_lines == self.failures else self.failures
+    def unmet_lines(self) -> tuple[str, ...]:
+        return self.recorded_lines
+
+    def list_tested_assumptions(self) -> ScenarioNotes:
+        return () if self.scenario.only_detects_changes else self.deciding
 
     @property
     def complete(self) -> bool:
@@ -109,12 +106,6 @@ class LossMap(SearchResult, kw_only=True):
                 fates.setdefault(label, {})[fate] = None
         losses = list_unchecked_losses(self.scenario.expect, fates)
         return select_warnings(*self.scenario.search_notes, *self.run_warnings, *losses)
-
-    def as_strict(self) -> Self:
-        """Return a copy in which each of `all_warnings` is also a failure, as with `--strict`."""
-        added = fail_warnings(self.all_warnings)
-        lines = distinct((*self.failure_lines, *added))
-        return replace(self, failures=tuple(map(str, lines)), recorded_lines=lines, strict_failures=added)
 
     @property
     def overlapping(self) -> bool:
@@ -245,7 +236,6 @@ def loss_map(
         picture=_choose_picture(drawing, drawn, scenario) if is_whole else None,
         schedules=drawing.schedules,
         left=(*unfinished, *map(describe_unresolved, unresolved)),
-        failures=tuple(map(str, lines)),
         recorded_lines=lines,
         interrupted=interrupted,
         unresolved=unresolved,

@@ -1,7 +1,7 @@
 """The reruns that qualify a result: what each one asks, and which command makes it.
 
 A *rerun* repeats a scenario with one thing changed, such as a setting or the time of a fault. It adds a note, a warning
-or a cause. It never changes a verdict, except that `--strict` fails on the warning of `slow_end`.
+or a cause. If a pass fails in a rerun of `list_order`, `slow_end` or `deciding`, the result is inconclusive.
 
     sequence          `check_and_rerun`: a search, followed by the numbered steps below
     list_order        tries another order of `nodes:` or `groups:`

@@ -41,6 +41,8 @@ from failsim.registry import Value
 from failsim.scenario.model import Scenario
 
 DURATION_KEYS = _TIMES, MIGRATION_TIME = "timing", "timing.live_migration"
+NODE_BOOT = "timing.node_boot"
+
 _SILENT_FAULTS = {*kinds_with(Impact.SPLITS_NODES), *kinds_with(Impact.HALTS_NODE), FaultKind.STOP_SERVICE}
 
 
@@ -48,12 +50,14 @@ class AssumedSetting(Frozen):
     """`key`: that of its note. `assumed`: what is simulated. `setting`: what to write to settle it.
 
     `alternatives`: the cluster with each other value, by a phrase that starts a sentence.
+    `example`: a line that states it. There is none for a documented default, which casts no doubt on a pass.
     """
 
     key: str
     assumed: str
     setting: str
     alternatives: dict[str, ClusterPlan]
+    example: str = ""
 
 
 def list_assumed_settings(scenario: Scenario, events: Iterable[AnyEvent]) -> Iterator[AssumedSetting]:
@@ -66,7 +70,9 @@ def list_assumed_settings(scenario: Scenario, events: Iterable[AnyEvent]) -> Ite
     if _has_default_release(scenario):
         name = "NT 4.0 to Server 2003" if plan.is_nt4 else f"Server {plan.release}"
         others = {"On Server 2022": with_profile(replace(plan, release="2022"), Profile.WSFC)}
-        yield AssumedSetting("release", f"the cluster runs {name}", "'release' under 'cluster:'", others)
+        yield AssumedSetting(
+            "release", f"the cluster runs {name}", "'release' under 'cluster:'", others, "release: 2022"
+        )
 
     is_declared = plan.stated_quorum.model or (plan.stated_quorum.witness and plan.quorum.has_witness)
     if plan.profile is Profile.WSFC and not is_declared and seen & {NodeState, *FaultKind}:
@@ -81,20 +87,24 @@ def list_assumed_settings(scenario: Scenario, events: Iterable[AnyEvent]) -> Ite
             "With 10 minutes": with_timing(plan, node_boot=10 * MINUTE),
             "With 30 seconds": with_timing(plan, node_boot=30 * SECOND),
         }
-        yield AssumedSetting("timing.node_boot", assumed, "'node_boot' under 'timing:'", others)
+        yield AssumedSetting(NODE_BOOT, assumed, "'node_boot' under 'timing:'", others, "timing: {node_boot: 2min}")
 
     may_isolate = NodeState in seen and any(isolation_period(plan, group) for group in plan.groups)
     if may_isolate and plan.isolated_vms_run and "isolated_vms_run" not in dict(origin.settings):
         pause = ", or pause if they are on a Cluster Shared Volume" if find_volume_users(plan) else ""
         assumed = f"virtual machines keep running on an isolated node{pause}"
         others = {"If they stop": replace(plan, isolated_vms_run=False)}
-        yield AssumedSetting("isolated_vms_run", assumed, "'isolated_vms_run' under 'cluster:'", others)
+        yield AssumedSetting(
+            "isolated_vms_run", assumed, "'isolated_vms_run' under 'cluster:'", others, "isolated_vms_run: true"
+        )
 
     volumes = {plan.storage_of[name]: None for name, is_assumed in find_volume_users(plan).items() if is_assumed}
     if volumes and seen & {FaultKind.UNAVAILABLE, *_SILENT_FAULTS, CriticalPause}:
         assumed = f"the virtual machines on {summarize_names(list(volumes))} are on a Cluster Shared Volume"
         others = {"On a file share": without_volumes(plan, volumes)}
-        yield AssumedSetting(SHARED_VOLUME.key, assumed, "'shared_volume' in the entry of 'storage:'", others)
+        yield AssumedSetting(
+            SHARED_VOLUME.key, assumed, "'shared_volume' in the entry of 'storage:'", others, "shared_volume: true"
+        )
 
     yield from _list_assumed_parameters(plan, seen)
     yield from _list_hang_cures(plan, events)
@@ -113,7 +123,9 @@ def _list_hang_cures(plan: ClusterPlan, events: Iterable[AnyEvent]) -> Iterator[
         lasting = {each.name: replace(each, restart_ends_hang=False) for each in unstated}
         others = {"If it takes a reboot": replace(plan, resources=plan.resources | lasting)}
         assumed = f"a restart of {summarize_names(list(lasting))} ends its hang"
-        yield AssumedSetting("restart_ends_hang", assumed, "'restart_ends_hang' under the resource", others)
+        yield AssumedSetting(
+            "restart_ends_hang", assumed, "'restart_ends_hang' under the resource", others, "restart_ends_hang: true"
+        )
 
 
 def _list_slow_times(plan: ClusterPlan, events: Iterable[AnyEvent]) -> Iterator[AssumedSetting]:
@@ -126,7 +138,9 @@ def _list_slow_times(plan: ClusterPlan, events: Iterable[AnyEvent]) -> Iterator[
         others = {phrase: replace(plan, resources=with_slow_durations(plan).resources)}
         setting = f"'{START}' and '{STOP}' under the resource's 'timing:'"
         # With this key, it replaces the general note on default durations.
-        yield AssumedSetting(_TIMES, "unmeasured starts and stops are quick", setting, others)
+        yield AssumedSetting(
+            _TIMES, "unmeasured starts and stops are quick", setting, others, f"timing: {{{START}: 15s, {STOP}: 5s}}"
+        )
 
 
 def _list_migration_times(plan: ClusterPlan, seen: set[object]) -> Iterator[AssumedSetting]:
@@ -137,7 +151,9 @@ def _list_migration_times(plan: ClusterPlan, seen: set[object]) -> Iterator[Assu
             "With 5 minutes": with_timing(plan, live_migration=5 * MINUTE),
             "With 1 second": with_timing(plan, live_migration=SECOND),
         }
-        yield AssumedSetting(MIGRATION_TIME, assumed, "'live_migration' under 'timing:'", others)
+        yield AssumedSetting(
+            MIGRATION_TIME, assumed, "'live_migration' under 'timing:'", others, "timing: {live_migration: 30s}"
+        )
 
     if plan.since("2012 R2") and "protected_network" not in plan.timing.stated and ClientAccess in seen:
         assumed = "a disconnected virtual machine is noticed after 1 minute"
@@ -176,7 +192,13 @@ def _vary_witness(plan: ClusterPlan) -> AssumedSetting:
         phrase = "With a file share witness"
         model = Model.NODE_AND_SHARE
     other = replace(plan, stated_quorum=replace(plan.stated_quorum, model=model))
-    return AssumedSetting("quorum.model", f"the cluster has {witness}", "'model' under 'quorum:'", {phrase: other})
+    return AssumedSetting(
+        "quorum.model",
+        f"the cluster has {witness}",
+        "'model' under 'quorum:'",
+        {phrase: other},
+        f"quorum: {plan.quorum.model}",
+    )
 
 
 def _list_assumed_parameters(plan: ClusterPlan, seen: set[object]) -> Iterator[AssumedSetting]:
@@ -201,7 +223,8 @@ def _list_assumed_parameters(plan: ClusterPlan, seen: set[object]) -> Iterator[A
     addresses = [name for name, networks in plan.address_networks.items() if len(networks) > 1]
     if addresses and seen & _SILENT_FAULTS:
         values = {f"If it needs only {network}": Value.sz(network) for network in plan.client_networks}
-        yield _vary_parameter(plan, "parameters.Network", "{} needs every client network", addresses, values)
+        setting = _vary_parameter(plan, "parameters.Network", "{} needs every client network", addresses, values)
+        yield replace(setting, example=f"parameters: {{Network: {plan.client_networks[0]}}}")
 
 
 def _vary_parameter(

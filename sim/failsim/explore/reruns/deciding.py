@@ -9,6 +9,7 @@ Limits:    other values, combinations of settings, and the other timings of a la
 from collections.abc import Callable, Collection, Iterable, Iterator, Mapping, Sequence
 from itertools import islice
 from math import inf
+from typing import NamedTuple
 
 from msgspec.structs import replace
 
@@ -17,24 +18,42 @@ from failsim.declarations.assumptions import ISOLATED_VM, LIVE_MIGRATION, WITH_A
 from failsim.driver.core.choices import ChoiceSource
 from failsim.driver.run import RunError
 from failsim.explore.parts.own import find_exact_part
-from failsim.explore.reruns.assumed_settings import DURATION_KEYS, MIGRATION_TIME, AssumedSetting, list_assumed_settings
+from failsim.explore.reruns.assumed_settings import (
+    DURATION_KEYS,
+    MIGRATION_TIME,
+    NODE_BOOT,
+    AssumedSetting,
+    list_assumed_settings,
+)
 from failsim.explore.reruns.chance import describe_outcome
 from failsim.explore.reruns.slow_end import EXTRA_TIME
 from failsim.explore.runs.deadline import OutOfTimeError, require_time
 from failsim.explore.runs.job import Job, Timing
 from failsim.explore.runs.rerun import RunResult
 from failsim.explore.runs.token import decode_token
-from failsim.history.notes import ScenarioNote, ScenarioNotes, make_assumption
+from failsim.history.notes import ASSUMED_SETTING, ScenarioNote, ScenarioNotes, make_note
 from failsim.judge.failures.failure import Subject
 from failsim.judge.outages.estimate import Estimate
+from failsim.judge.result import Standard
 from failsim.judge.shown_failures import describe_failure
 from failsim.judge.verdict import Verdict
 from failsim.judge.wording import name_change
 from failsim.scenario.model import Scenario
+from failsim.syntax.note_wording import Label, NoteParts, Weight
 from failsim.syntax.sequences import distinct
 
 MAX_EXAMPLES, MAX_EVENTS = 8, 1_000
 """A search repeats at most this many examples, and no more once they have this many events."""
+
+
+class Effect(NamedTuple):
+    """What another value changes, in words; empty if nothing. `breaks_pass`: a run that passed now fails."""
+
+    text: str = ""
+    breaks_pass: bool = False
+
+    def __bool__(self) -> bool:
+        return bool(self.text)
 
 
 def find_deciding(
@@ -59,29 +78,32 @@ def find_deciding(
     sources, stated = _run_examples(job, examples, only_run)
 
     def repeat(changed: Scenario, until: int | None = job.until) -> list[Verdict]:
-        return [Job(changed, job.policy, until).rerun(source).verdict() for source in sources]
+        return [
+            Job(changed, job.policy, until).rerun(source).verdict().held_to(Standard.FINDINGS) for source in sources
+        ]
 
-    def compare(plan: ClusterPlan, until: int | None = job.until) -> str:
+    def compare(plan: ClusterPlan, until: int | None = job.until) -> Effect:
         if scenario.applications:
             raise RunError(scenario.recording_note)
         require_time()
         changed = replace(scenario, cluster=plan, until=until or scenario.until)
         checked = check_again(changed)
         has_passed = _all_pass(stated)
+        in_some_timing = Effect(checked or "", breaks_pass=bool(checked))
         if has_passed and checked == "":
-            return ""
+            return Effect()
         # The whole cluster is needed only to describe an effect.
         part = find_exact_part(changed, job.policy) if has_passed else None
         if part and _all_pass(others := repeat(part, until)):
-            return checked or compare_further(changed, others)
+            return in_some_timing or Effect(compare_further(changed, others))
         others = repeat(changed, until)
         effect = _compare_verdicts(stated, others, scope)
         if not (effect or scenario.expect.stated):
-            effect = _compare_endings(stated, others, scope)
-        return effect or checked or compare_further(changed, others)
+            effect = Effect(_compare_endings(stated, others, scope))
+        return effect or in_some_timing or Effect(compare_further(changed, others))
 
-    def compare_slower(plan: ClusterPlan) -> str:
-        """An effect does not count if the run merely ends during a slow start."""
+    def compare_slower(plan: ClusterPlan) -> Effect:
+        """An effect does not count if the run merely ends during a slow start or boot."""
         effect = compare(plan)
         end = job.until or scenario.until
         return compare(plan, end + EXTRA_TIME) if effect and end else effect
@@ -92,16 +114,30 @@ def find_deciding(
     untested = _find_untested(scenario, stated)
     notes = {note.key: note.with_parts(short=note.parts.statement) for note in used if note.key in untested}
     for setting in list_assumed_settings(scenario, (event for run in stated for event in run.history)):
-        comparison = compare_slower if setting.key in DURATION_KEYS else compare
+        comparison = compare_slower if setting.key in (*DURATION_KEYS, NODE_BOOT) else compare
         if setting.key not in skipped and (effect := _find_effect(setting, comparison)):
-            text = f"{setting.assumed}. {effect}. Set {setting.setting}."
-            notes[setting.key] = make_assumption(setting.key, text)
+            notes[setting.key] = _make_note(setting, effect)
 
     return tuple(notes.values())
 
 
+def _make_note(setting: AssumedSetting, effect: Effect) -> ScenarioNote:
+    statement = f"{setting.assumed}. {effect.text}."
+    parts = NoteParts(Label.ASSUMED, statement, short=statement, fix=f"Set {setting.setting}.")
+    if effect.breaks_pass and setting.example:
+        parts = parts._replace(
+            fix=f"Set {setting.setting} to the real value, as in:  {setting.example}", weight=Weight.DOUBT
+        )
+    return make_note(ASSUMED_SETTING, setting.key, parts)
+
+
 def _all_pass(runs: Iterable[Verdict]) -> bool:
-    return all(run.passed for run in runs)
+    return all(_rank(run) is True for run in runs)
+
+
+def _rank(run: Verdict) -> bool | None:
+    """The result of a run without its doubts, which are not a matter of the setting."""
+    return False if run.failure_lines else run.meets_expectations
 
 
 def _run_examples(
@@ -112,7 +148,7 @@ def _run_examples(
     stated = []
     for source in map(job.pin, islice(examples, MAX_EXAMPLES)):
         sources.append(source)
-        stated.append((only_run or job.rerun(source)).verdict())
+        stated.append((only_run or job.rerun(source)).verdict().held_to(Standard.FINDINGS))
         if sum(len(run.history) for run in stated) >= MAX_EVENTS:
             break
     return sources, stated
@@ -142,30 +178,35 @@ def read_examples(scenario: Scenario, tokens: Iterable[str]) -> Iterator[Mapping
     return (decode_token(token, scenario).choices for token in distinct(tokens) if token)
 
 
-def _find_effect(setting: AssumedSetting, compare: Callable[[ClusterPlan], str]) -> str:
+def _find_effect(setting: AssumedSetting, compare: Callable[[ClusterPlan], Effect]) -> Effect:
+    """Return the effect of the first alternative that breaks a pass, or else of the first that has any."""
+    first = Effect()
     for phrase, plan in setting.alternatives.items():
         try:
             effect = compare(plan)
         except (RunError, OutOfTimeError) as error:
-            effect = f"the result is unknown: {error}"
-        if effect:
-            return f"{phrase}, {effect}"
-    return ""
+            effect = Effect(f"the result is unknown: {error}")
+        if effect.breaks_pass:
+            return effect._replace(text=f"{phrase}, {effect.text}")
+        if effect and not first:
+            first = Effect(f"{phrase}, {effect.text}")
+    return first
 
 
-def _compare_verdicts(stated: Sequence[Verdict], others: Sequence[Verdict], scope: str) -> str:
+def _compare_verdicts(stated: Sequence[Verdict], others: Sequence[Verdict], scope: str) -> Effect:
     """Describe the worst verdict of the other runs, if it is not that of the stated ones."""
-    before, after = (min(runs, key=lambda run: (False, None, True).index(run.passed)) for runs in (stated, others))
-    if before.passed is after.passed:
-        return ""
-    if after.passed is None:
-        return f"the result is inconclusive{scope}"
-    if after.passed:
-        return describe_outcome(()) + scope
+    before, after = (min(runs, key=lambda run: (False, None, True).index(_rank(run))) for runs in (stated, others))
+    if _rank(before) is _rank(after):
+        return Effect()
+    if _rank(after) is None:
+        return Effect(f"the result is inconclusive{scope}")
+    if _rank(after):
+        return Effect(describe_outcome(()) + scope)
     if (end := after.monitor.end) and end.unfinished:
-        return f"the run ends before {end.unfinished[0]} completes"
+        return Effect(f"the run ends before {end.unfinished[0]} completes")
     lines = [failure.general if failure.subject is Subject.ROLES else str(failure) for failure in after.failed]
-    return describe_outcome([describe_failure(after, line) for line in lines or after.failure_lines])
+    text = describe_outcome([describe_failure(after, line) for line in lines or after.failure_lines])
+    return Effect(text, breaks_pass=_rank(before) is True)
 
 
 def _compare_endings(stated: Sequence[Verdict], others: Sequence[Verdict], scope: str) -> str:

@@ -30,7 +30,10 @@ from failsim.explore.check_stages.writes import ALONE
 from failsim.explore.checker.search import Progress
 from failsim.history.account import Entry, Location, Status
 from failsim.history.events import GroupOwner, NodeState
+from failsim.history.notes import ASSUMED_SETTING, make_note
+from failsim.judge.result import Standard
 from failsim.scenario.model import Do, Fault, Scenario, Script
+from failsim.syntax.note_wording import Label, NoteParts, Weight
 from failsim.syntax.sequences import distinct, has_instance
 
 MAX_ORDERS, EFFORT = 20, 3_000
@@ -47,7 +50,7 @@ ROLE_QUEUE = "roles of equal priority save and restore their checkpoints in list
 def note_list_order(checked: Check, progress: Progress) -> Check:
     """Add an assumption if the verdict depends on the order of a list, or if a limit leaves that open for a pass."""
     scenario = checked.scenario
-    if checked.passed is None or scenario.case is not None or not scenario.expect.stated:
+    if checked.passed is None or scenario.case is not None:
         return checked
 
     # The order decides nothing if nothing fails, no role moves, and no node stops.
@@ -59,20 +62,40 @@ def note_list_order(checked: Check, progress: Progress) -> Check:
         entry = Entry(Status.ASSUMED, Location(0), text, why, code=LIST_ORDER)
         return replace(checked, assumptions=(*checked.assumptions, entry))
 
+    def doubt(assumed: str, order: tuple[str, ...]) -> Check:
+        statement = f"{assumed}. In the order {', '.join(order)}, it fails."
+        parts = NoteParts(
+            Label.ASSUMED,
+            statement,
+            short=statement,
+            fix=_suggest_stating(assumed, scenario.cluster),
+            weight=Weight.DOUBT,
+        )
+        return replace(checked, order_notes=(make_note(ASSUMED_SETTING, LIST_ORDER, parts),))
+
+    passes = checked.finds_no_failure
     limit = BranchLimit(EFFORT // len(scenario.cluster.nodes), progress)
     for number, (assumed, order, plan) in enumerate(_list_other_orders(checked)):
-        if checked.passed and checked.hints.branches * len(plan.nodes) > 2 * EFFORT:  # no other search would finish
+        if passes and checked.hints.branches * len(plan.nodes) > 2 * EFFORT:  # no other search would finish
             return assume(assumed, "other orders were not checked")
         with suppress(RunError):  # the scenario's `choices:` may not exist in this order
             reordered = replace(scenario, cluster=plan)
             other = check(reordered, policy=checked.policy, until=checked.until, progress=limit, only_expected=True)
             checked = replace(checked, interrupted=other.interrupted)
-            if other.passed is (not checked.passed):
-                verdict = "passes" if other.passed else "fails"
-                return assume(assumed, f"in the order {', '.join(order)}, the check {verdict}")
+            if passes and other.held_to(Standard.FINDINGS).failure_lines:
+                return doubt(assumed, order)
+            if other.finds_no_failure and not passes:
+                return assume(assumed, f"in the order {', '.join(order)}, the check passes")
             if other.unfinished or number == MAX_ORDERS:
-                return assume(assumed, "other orders were only partly checked") if checked.passed else checked
+                return assume(assumed, "other orders were only partly checked") if passes else checked
     return checked
+
+
+def _suggest_stating(assumed: str, plan: ClusterPlan) -> str:
+    if assumed is ROLE_QUEUE:
+        return "Give the roles their real 'Priority' under 'properties:'."
+    ids = ", ".join(f"{node}: {{Id: {number}}}" for number, node in enumerate(plan.nodes_by_id, 1))
+    return f"State the IDs that Get-ClusterNode shows under 'cluster:', as in:  node_properties: {{{ids}}}"
 
 
 def note_order_of_test(checked: Check, progress: Progress) -> Check:
@@ -106,8 +129,6 @@ def _may_change_preferred_owners(scenario: Scenario, role: str) -> bool:
 def _have_ids_decided(checked: Check) -> bool:
     """Whether assumed IDs of the nodes may have chosen an owner in some run."""
     plan = checked.scenario.cluster
-    if len(plan.stated_ids) == len(plan.nodes):
-        return False  # nothing is assumed
     # The search has not seen the runs that it left open, or those of its worker processes.
     is_unknown = bool(checked.unfinished) or checked.schedules >= ALONE
     for name, group in plan.groups.items():
@@ -124,7 +145,7 @@ def _list_other_orders(checked: Check) -> Iterator[tuple[str, tuple[str, ...], C
     """Yield what the listed order decides, another order, and the plan that has it."""
     plan = checked.scenario.cluster
     is_old = plan.is_nt4
-    if is_old or _have_ids_decided(checked):
+    if len(plan.stated_ids) < len(plan.nodes) and (is_old or _have_ids_decided(checked)):
         for order in _reorder(plan.nodes if is_old else plan.nodes_by_id):
             yield DISK_OWNER if is_old else NODE_IDS, order, replace(plan, reordered=order)
 

@@ -3,7 +3,7 @@
 from collections.abc import Callable, Sequence
 from typing import Any
 
-from failsim.explore.branch_limit import hold_count, within_budget
+from failsim.explore.branch_limit import FailureStop, hold_count, within_budget
 from failsim.explore.check import check
 from failsim.explore.check_result import Check, accept_sample
 from failsim.explore.check_stages.windows import note_unavoidable_losses
@@ -25,6 +25,12 @@ FOR_CHECK: Reruns = (*FOR_FAILURES, note_list_order)
 FOR_TEST: Reruns = (*FOR_FAILURES, note_order_of_test)
 
 
+def may_excuse_failures(scenario: Scenario) -> bool:
+    """Return whether the rest of a search could show that a failure is known, tolerated or uncertain."""
+    is_uncertain = scenario.assumed_checkpoints or scenario.inferred or scenario.case is not None
+    return bool(scenario.known_failures or is_uncertain) or scenario.tolerate is not None
+
+
 def check_and_rerun(
     scenario: Scenario,
     /,
@@ -33,11 +39,13 @@ def check_and_rerun(
     on_answer: Callable[[Check], None] = lambda _: None,
     *,
     stops_early: bool = False,
+    stops_at_failure: bool = False,
     **options: Any,
 ) -> Check:
     """Search with the `options` of `check`, pass the result to `on_answer`, and then make the reruns.
 
     `stops_early`: if a probe of the picture fails, return that without a search.
+    `stops_at_failure`: end the search soon after a failure, unless something could excuse that.
     Only this result may pass with a sample. The checks that a rerun makes are inconclusive without a proof.
     """
     work = CheckJob(scenario, options.get("policy"), options.get("until"))
@@ -46,7 +54,11 @@ def check_and_rerun(
     if answer is not None:
         return answer
 
-    checked = check(scenario, progress=progress, **options)
+    if stops_at_failure and not may_excuse_failures(scenario):
+        stop = FailureStop(progress)
+        checked = check(scenario, progress=stop, news=stop.notice, **options)
+    else:
+        checked = check(scenario, progress=progress, **options)
     on_answer(checked)
     for rerun in reruns:
         if not checked.interrupted:

@@ -48,13 +48,13 @@ def warn_of_missed_limits(
 
     if budget:
         timers = join_with_and(sorted({f"'{each.timer}'" for each in budget.durations}, reverse=True))
-        sentences.append(f"{'Each' if others else 'It'} holds if {describe_budget(budget)}")
-        sentences.append(f"Measure that (Measure-Command or 'failsim import'), and set {timers} under 'timing:'")
+        fix = f"{'Each' if others else 'It'} holds if {describe_budget(budget)}. "
+        fix += f"Measure that (Measure-Command or 'failsim import'), and set {timers} under 'timing:'."
     elif error:
-        sentences.append(f"With slow times, the result is unknown: {error}")
+        fix = f"With slow times, the result is unknown: {error}."
     else:
-        sentences.append("Raise the limit, or state measured times under 'timing:'")
-    return make_warning(UNMEASURED_DURATION, subject, ". ".join(sentences) + ".")
+        fix = "Raise the limit, or state measured times under 'timing:'."
+    return make_warning(UNMEASURED_DURATION, subject, ". ".join(sentences) + ".").with_parts(fix=fix)
 
 
 def describe_budget(budget: Budget) -> str:

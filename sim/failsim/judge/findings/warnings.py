@@ -17,7 +17,6 @@ from failsim.history.notes import (
     REJECTED_COMMAND,
     SCRIPT_ERROR,
     UNCHECKED_LOSS,
-    UNCHECKED_OUTAGE,
     ScenarioNote,
     make_note,
     make_step_warning,
@@ -32,7 +31,7 @@ from failsim.judge.tracking.monitor import Monitor
 from failsim.judge.tracking.write_record import ONLINE
 from failsim.judge.tracking.write_warnings import NameIndex, WriteWarning, find_write_warning
 from failsim.registry import KeyPath, Win32, as_typed, physical
-from failsim.syntax.note_wording import Label, NoteParts
+from failsim.syntax.note_wording import Label, NoteParts, Weight
 from failsim.syntax.reason import as_variant, get_argument, get_kind
 from failsim.syntax.yaml_document import suggest_closest
 
@@ -166,7 +165,9 @@ def _is_by_operator(event: AnyEvent) -> bool:
 
 _IF_INTENDED = "If the step must fail, add 'fails: true' to it."
 _IF_TOLERATED = "If it may fail, set 'accept_warnings: [rejected]'."
-EXPECT_SURVIVAL = "To make a lost change fail the test, add 'changes: survive' under 'expect:'."
+
+LOST_WRITE = "expect"
+"""The key of the warning about a step's own change. The story of that write tells the same."""
 
 REJECTED_STEP_ADVICE = f"{_IF_INTENDED} {_IF_TOLERATED}"
 
@@ -261,25 +262,40 @@ def describe_losses(fates: Mapping[str, Collection[str]]) -> dict[str, str]:
 
 
 def list_unchecked_losses(
-    expect: Expect, fates: Mapping[str, Collection[str]], unlabeled: Iterable[str] = ()
+    expect: Expect, fates: Mapping[str, Collection[str]], unlabeled: Iterable[str] = (), disputed: Collection[str] = ()
 ) -> Iterator[ScenarioNote]:
-    """Yield a warning for each loss that `expect:` does not cover. A rejected write has its own warning."""
+    """Yield a warning for each loss that `expect:` does not cover. A rejected write has its own warning.
+
+    `disputed`: the steps whose fate depends on checkpoints that are not known.
+    """
     if expect.changes is not None:
         return
     for label, loss in describe_losses(fates).items():
-        parts = {Fate(part) for fate in fates[label] for part in fate.split("+")} - {Fate.REJECTED}
-        if label not in expect.writes and not all(part.survives for part in parts):
-            yield _warn_of_loss(loss)
-    yield from (_warn_of_loss(loss) for loss in unlabeled if not _is_rejection(loss))
+        own = {Fate(part) for fate in fates[label] for part in fate.split("+")}
+        if label not in expect.writes:
+            yield from _warn_of_loss(loss, own, label, is_disputed=label in disputed)
+    for loss in unlabeled:
+        # A loss without data has a stored format: sweep folders have only its line, which ends with the fate.
+        fate = get_argument(loss, "fate") or next((each for each in Fate if loss.endswith(each)), Fate.LOST)
+        yield from _warn_of_loss(loss, {Fate(fate)}, "", is_disputed=get_argument(loss, "step") in disputed)
 
 
-def _is_rejection(loss: str) -> bool:
-    """A loss without data has a stored format: sweep folders have only its line, which ends with the fate."""
-    return (get_argument(loss, "fate") or loss.rpartition(" ")[2]) == Fate.REJECTED
+def _warn_of_loss(loss: str, fates: set[Fate], label: str, *, is_disputed: bool) -> Iterator[ScenarioNote]:
+    losing = sorted(fate for fate in fates if not fate.survives and fate is not Fate.REJECTED)
+    if not losing:
+        return
+    allowed = sorted(fates)
+    expected = allowed[0] if len(allowed) == 1 else f"[{', '.join(allowed)}]"
+    advice = f"If this loss is intended, add:  expect: {{writes: {{{label or 'edit'}: {expected}}}}}"
+    if not label:
+        advice = advice.replace("add:", "give its step 'as: edit', and add:")
+    is_certain = not is_disputed and not {Fate.PENDING, Fate.UNKNOWN}.issuperset(losing)
+    weight = Weight.FAILURE if is_certain else Weight.DOUBT
+    yield make_warning(UNCHECKED_LOSS, LOST_WRITE, f"{loss}.", weight=weight).with_parts(advice=advice)
 
 
 def list_unchecked_state(monitor: Monitor) -> Iterator[ScenarioNote]:
-    """Yield a warning for each role that is down, lost setting and unprepared node that `expect:` overlooks."""
+    """Yield a warning for each lost setting and unprepared node that `expect:` overlooks."""
     for location, text, rule in list_uneven_nodes(monitor):
         if not find_suppression(monitor.run_setup.suppressions, location, rule):
             yield make_warning(rule, "steps", text)
@@ -291,20 +307,8 @@ def list_unchecked_state(monitor: Monitor) -> Iterator[ScenarioNote]:
         yield make_step_warning(REJECTED_COMMAND, step, problem, advice=advice)
 
     expect = monitor.begin.expect
-    observed = monitor.observed
-    # A step that checks the state can say that an outage is intended, as in generated suites.
-    for role, limits in () if expect.in_steps else expect.roles.items():
-        is_unchecked = limits.accepts_outage and role not in expect.role_states and not monitor.is_final_state_unknown
-        if is_unchecked and observed and observed.counting.get(role) and not observed.serves_clients(role):
-            advice = "Add 'online: true' to its expectation, or 'online: false' if that is intended."
-            yield make_warning(UNCHECKED_OUTAGE, "expect", f"{role} is down at the end, which is not checked. {advice}")
-
     for lost in group_lost_settings(monitor) if expect.changes is None else ():
         subject = f"a setting of {lost[0].resource} that no step writes"
-        yield make_warning(
-            UNCHECKED_LOSS, "expect", f"{subject} is lost: {describe_lost_settings(lost)}. {EXPECT_SURVIVAL}"
-        )
-
-
-def _warn_of_loss(loss: str) -> ScenarioNote:
-    return make_warning(UNCHECKED_LOSS, "expect", f"{loss}.").with_parts(advice=EXPECT_SURVIVAL)
+        advice = f"If that is intended, set 'accept_warnings: [{UNCHECKED_LOSS}]'."
+        warning = make_warning(UNCHECKED_LOSS, "registry", f"{subject} is lost: {describe_lost_settings(lost)}.")
+        yield warning.with_parts(advice=advice)

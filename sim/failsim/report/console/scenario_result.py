@@ -6,10 +6,17 @@ from itertools import starmap
 from msgspec.structs import replace
 from rich.console import Console
 
-from failsim.history.notes import ACCEPTED_WARNING, DEFAULT_RELEASE, IGNORED_SETTING, RISKY_SETTING, ScenarioNote
+from failsim.history.notes import (
+    ACCEPTED_WARNING,
+    DEFAULT_RELEASE,
+    IGNORED_SETTING,
+    RISKY_SETTING,
+    TIMINGS,
+    ScenarioNote,
+)
 from failsim.judge.result import combine_results
 from failsim.judge.verdict import Verdict
-from failsim.judge.wording import convert_long_times, name_result
+from failsim.judge.wording import convert_long_times
 from failsim.report.console.summary import (
     STYLES,
     ReplayPrinter,
@@ -38,6 +45,9 @@ def show_scenario(
     token: bool = False,
 ) -> None:
     """Print the title, the timeline, each write, the notes and the last line. `token`: print that of a failure."""
+    if verdict.is_other_timing:
+        print_paragraph(out, f"{verdict.file or 'The scenario'} fails in some timings, such as this one.")
+        out.print()
     show_run(verdict, out, verbose=verbose)
     for line in notes:
         print_paragraph(out, line, style="dim")
@@ -76,7 +86,8 @@ def show_brief_result(file: str, summary: Summary, out: Console, mark: str = "")
 def _summarize(verdict: Verdict) -> Summary:
     """Summarize a scenario, whose steps have keys instead of the options of `runbook`."""
     summary = summarize_run(verdict)
-    return replace(summary, unresolved=tuple(map(use_step_keys, summary.unresolved)))
+    shown = tuple(note for note in summary.shown if note.code != TIMINGS)  # the last line says what matters of that
+    return replace(summary, unresolved=tuple(map(use_step_keys, summary.unresolved)), shown=shown)
 
 
 def _is_shared(note: ScenarioNote) -> bool:
@@ -120,8 +131,7 @@ def show_batch_result(out: Console, results: Collection[MarkedResult], summary: 
     if invalid:
         passed = combine_results(passed, None)
         summary += f" Not run because of errors: {', '.join(invalid)}."
-    word = name_result(passed, has_unexpected_loss=any(each.has_unexpected_loss for each in results))
-    show_last_line(out, passed, summary, word)
+    show_last_line(out, passed, summary)
 
 
 def _add_scope(note: ScenarioNote, files: Sequence[str]) -> ScenarioNote:

@@ -23,7 +23,7 @@ def render_answer(summary: Summary, *, has_loss: bool, has_expectations: bool, o
     lines = [*summary.problems, *summary.causes, *summary.unresolved]
     # Below a failure or a doubt, an unrelated outage would read as its reason.
     story = f"{opening.what} {opening.why}".strip() if opening and summary.passed else ""
-    if summary.passed and not (has_expectations or summary.has_unexpected_loss):
+    if summary.passed and not has_expectations:
         tone = ""
         headline = "The scenario has no expectations to check."
     if opening and opening.what and (opening.is_failure or not tone):

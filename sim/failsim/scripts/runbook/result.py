@@ -12,8 +12,9 @@ from failsim.explore.check_result import Check
 from failsim.history.account import NOTHING_CHECKED, Entry, Location, Status
 from failsim.history.notes import list_accepted, notes_to_json
 from failsim.json_types import Frozen, JsonObject
+from failsim.judge.conclusion import Concluded, Conclusion
 from failsim.judge.loss_windows.loss_window import LossWindow, Windows, count_tolerated
-from failsim.judge.result import Result, combine_results, warn_of_truth_test
+from failsim.judge.result import combine_results
 from failsim.judge.rule_ids import FAILING_WARNINGS, LOST_UNDO, QUORUM_LOST
 from failsim.judge.verdict import Verdict
 from failsim.judge.wording import RESULT_WORDS, describe_disturbance, format_line_ranges
@@ -104,7 +105,7 @@ class Correction(Frozen):
 
 
 @dataclass(frozen=True, repr=False)
-class ProcedureResult:
+class ProcedureResult(Concluded):
     """The result of `failsim.check_procedure`. Most callers need only `passed`, `reasons` and `findings()`.
 
     `scenario`: the procedure and the failover on `cluster`, in all cases. `verdict`: the run of the case that is shown,
@@ -143,6 +144,14 @@ class ProcedureResult:
         return make_result_repr(f"check of {self.context.file!r}", RESULT_WORDS[self.passed], *self.reasons[:1])
 
     @property
+    def conclusion(self) -> Conclusion:
+        results = (self.outcome, *self.disturbed.values())
+        failures = [line for result in results for line in result.failure_lines]
+        failures += (warning.message for warning in self.acceptance.warnings if self.acceptance.fails(warning))
+        unresolved = (line for result in results for line in result.undecided)
+        return Conclusion(failures=distinct(failures), unresolved=distinct(unresolved))
+
+    @property
     def reasons(self) -> tuple[str, ...]:
         """One line for each finding that fails the procedure or makes it inconclusive. Empty for a pass."""
         if self.passed:
@@ -162,15 +171,6 @@ class ProcedureResult:
     def checks(self) -> tuple[Check, ...]:
         """Every search that was made; the last one may have been interrupted."""
         return () if self.check is None else (self.check, *self.disturbed.values())
-
-    def __bool__(self) -> bool:
-        return warn_of_truth_test(self)
-
-    @property
-    def passed(self) -> Result:
-        """True for a pass, False for a failure, None if inconclusive."""
-        passed = combine_results(self.outcome.passed, *(check.passed for check in self.disturbed.values()))
-        return passed if passed is False else self.acceptance.decide(passed)
 
     @cached_property
     def acceptance(self) -> Acceptance:

@@ -179,7 +179,7 @@ class Decision:
         rollback = judge_rollback(self._rollback_sites, self.cases, self._failing, is_complete=is_complete)
         combined = replace(combined, cases=replace(summary, rollback=rollback))
 
-        passed = decide(failures=self.certain, unresolved=combined.all_unresolved, incomplete=bool(self._unfinished))
+        passed = decide(failures=self.certain, doubts=(*combined.all_unresolved, *self._unfinished))
         return combined.guessed(self.scenario.inferred, self.scenario.init_command, passed=passed)
 
     @cached_property

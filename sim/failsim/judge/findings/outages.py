@@ -1,0 +1,67 @@
+"""Finds the roles that a run leaves down although nothing in its scenario says so."""
+
+from collections.abc import Callable, Iterator, Sequence
+
+from failsim.history import events
+from failsim.history.events import AnyEvent
+from failsim.history.expect import Expect
+from failsim.history.notes import UNCHECKED_OUTAGE, ScenarioNote, make_warning
+from failsim.history.run_facts import Ending
+from failsim.judge.outages import Outage, OutageCause
+from failsim.judge.outages.availability import Availability
+from failsim.judge.outages.parts import Phrase
+from failsim.judge.tracking.monitor import Monitor
+from failsim.syntax.note_wording import Weight
+from failsim.syntax.sequences import select_instances
+
+_LASTING = (OutageCause.QUORUM_LOST, OutageCause.NO_OWNER, OutageCause.RESTART_LIMIT)
+"""The causes that say why an outage continues. With any other, a recovery may be under way."""
+
+
+def list_unexpected_outages(
+    history: Sequence[AnyEvent], monitor: Monitor, derive_availability: Callable[[], Availability]
+) -> Iterator[ScenarioNote]:
+    ending = monitor.run_setup.ending
+    observed = monitor.observed
+    if ending is Ending.UNJUDGED or monitor.is_final_state_unknown:
+        return
+    if observed and all(map(observed.serves_clients, observed.counting)):
+        return  # spares most runs the cost of explaining their outages
+
+    for name, role in derive_availability().roles.items():
+        if role.serves_clients or not role.outages:
+            continue
+        outage = role.outages[-1]
+        expectations = _list_expectations(history, monitor, since=outage.start)
+        if _is_intended(outage) or any(covers_outage(each, name, monitor.begin) for each in expectations):
+            continue
+        intended = f"If that is intended, add:  expect: {{roles: {{{name}: {{online: false}}}}}}"
+        if ending is Ending.SETTLED or outage.cause in _LASTING:
+            yield make_warning(UNCHECKED_OUTAGE, name, f"{name} stays down.").with_parts(advice=intended)
+        elif ending is Ending.STATED:
+            statement = f"{name} is still down when the run ends. Raise 'until' to see whether it comes back."
+            yield make_warning(UNCHECKED_OUTAGE, name, statement, weight=Weight.DOUBT).with_parts(advice=intended)
+
+
+def covers_outage(expect: Expect, role: str, begin: events.Begin) -> bool:
+    """Return whether these expectations decide if the role may be down, either way."""
+    limits = expect.roles.get(role)
+    if expect.quorum == "lost" or role in expect.role_states or (limits and not limits.accepts_outage):
+        return True
+    stopped = (name for name, each in expect.resources.items() if each.state not in (None, "Online"))
+    return any(name in begin.resources and begin.resources[name].group == role for name in stopped)
+
+
+def _list_expectations(history: Sequence[AnyEvent], monitor: Monitor, since: int) -> Iterator[Expect]:
+    """Yield the expectations for the end, and those of the steps that were checked during the outage."""
+    yield monitor.begin.expect
+    by_step = monitor.run_setup.step_expectations
+    for checked in select_instances(events.Checked, history):
+        if checked.at >= since and checked.step in by_step:
+            yield by_step[checked.step]
+
+
+def _is_intended(outage: Outage) -> bool:
+    """A command that stops a role, removes its resources or stops the cluster says that the role is to be down."""
+    phrases = {part.kind for part in outage.parts}
+    return outage.cause is OutageCause.TAKEN_OFFLINE or not phrases.isdisjoint((Phrase.TAKEN_OFFLINE, Phrase.EMPTIED))
