@@ -5,6 +5,7 @@ about: >
 cluster:
   release: 2022
   nodes: [NODE1, NODE2]
+  timing: {resource_online: 1s, resource_offline: 1s}
   roles:
     Print Group:
       owner: NODE1

@@ -5,6 +5,7 @@ about: >
 cluster:
   release: 2022
   nodes: [NODE1, NODE2]
+  quorum: NodeAndDiskMajority
   roles:
     Print Group:
       owner: NODE1

@@ -6,6 +6,7 @@ about: >
 cluster:
   release: 2022
   nodes: [NODE1, NODE2]
+  timing: {resource_online: 1s, resource_offline: 1s}
   roles:
     Print Group:
       owner: NODE1
@@ -24,12 +25,12 @@ steps:
     as: mistake
   - at: +5s
     do: Stop-ClusterResource -Name Spooler
-  - do: Start-ClusterResource -Name Spooler
+  - {do: Start-ClusterResource -Name Spooler, fails: true}
   - at: 2min
     on: {owner_of: Print Group}
     do: Set-ItemProperty HKLM:\SOFTWARE\Contoso\Spooler -Name Port -Value 80
     as: first rollback
-  - do: Start-ClusterResource -Name Spooler
+  - {do: Start-ClusterResource -Name Spooler, fails: true}
   - at: 5min
     do: Remove-ClusterCheckpoint -ResourceName Spooler -CheckpointName 'SOFTWARE\Contoso\Spooler' -Force
   - on: {owner_of: Print Group}
@@ -43,4 +44,4 @@ expect:
   resources: {Spooler: {state: Online, node: NODE2}}
   registry: {NODE2: {HKLM\SOFTWARE\Contoso\Spooler: {Port: 80}}}
   anomalies: [stale-read]
-accept_warnings: [unmeasured-duration]  # the story needs the default start and stop times
+accept_warnings: [invalid-value]   # the port is mistyped on purpose

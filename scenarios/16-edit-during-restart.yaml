@@ -1,8 +1,8 @@
-scenario: One run keeps a change, but a check finds the times at which a restart loses it
+scenario: A change during a restart is kept or lost, depending on when it is made
 about: >
-  Someone changes the port at any time in the first 100 s, while a colleague restarts the role. `failsim run` tries only
-  the earliest time, and passes. `failsim check` tries all of them, and draws when the change is lost: from the end of
-  the stop until the checkpoint is restored. A change during the rest of the start is kept.
+  Someone changes the port at any time in the first 100 s, while a colleague restarts the role. The change is lost from
+  the end of the stop until the checkpoint is restored, and kept at any other time. failsim tries every timing, so this
+  file must expect both fates. Write `edit: kept` instead, and it fails. `failsim check` draws the fate in each phase.
 cluster:
   release: 2022
   nodes: [NODE1, NODE2]
@@ -24,5 +24,5 @@ steps:
   - {at: 20s, do: Stop-ClusterGroup "Print Group"}
   - {at: 50s, do: Start-ClusterGroup "Print Group"}
 expect:
-  writes: {edit: kept}
+  writes: {edit: {fate: [kept, lost], cause: [offline-edit, pending-edit]}}
   resources: {Spooler: {state: Online, owner: NODE1}}

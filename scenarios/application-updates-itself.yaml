@@ -3,7 +3,9 @@ about: >
   Checkpoints were designed for this case. The application writes to the registry while it runs, on whichever node
   owns it. Wherever it starts next, it reads the last value that it wrote (KB 174070).
 cluster:
+  release: 2003
   nodes: [NODE1, NODE2]
+  timing: {resource_online: 1s, resource_offline: 1s}
   roles:
     Jobs Group:
       preferred_owners: [NODE1]
@@ -31,4 +33,3 @@ expect:
   registry: {NODE1: {HKLM\SOFTWARE\Fabrikam\Jobs: {Last: 3}}, NODE2: {HKLM\SOFTWARE\Fabrikam\Jobs: {Last: 3}}}
   events: []
   anomalies: []
-accept_warnings: [unmeasured-duration]  # the story needs the default start and stop times

@@ -6,7 +6,7 @@ about: >
   (event 1561), so the old configuration cannot overwrite the new one. When NODE1 returns, the change is intact. With
   a disk witness, NODE2 would have read the change from the disk and formed the cluster.
 cluster:
-  profile: wsfc
+  release: 2012 R2
   nodes: [NODE1, NODE2]
   quorum: {model: NodeAndFileShareMajority, witness: '\\FILES\Witness'}
   roles:

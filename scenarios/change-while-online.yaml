@@ -3,6 +3,7 @@ about: >
   When a checkpointed key changes while its resource is online, the cluster saves it to the quorum disk (KB 174070).
   The owner node crashes one second after the change, and the new owner restores the change from that checkpoint.
 cluster:
+  release: 2003
   nodes: [NODE1, NODE2]
   roles:
     Web Group:

@@ -4,6 +4,7 @@ about: >
   requests the next notification before it reads the key, so a change during a save triggers another save. Otherwise,
   the second value would be lost when the node crashes.
 cluster:
+  release: 2003
   nodes: [NODE1, NODE2]
   roles:
     Licence Group:

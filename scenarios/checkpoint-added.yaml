@@ -3,6 +3,7 @@ about: >
   Adding a checkpoint saves the key immediately (KB 174070, first sentence). The key does not have to change, and the
   resource does not have to go offline. The owner node crashes one second later, and nothing is lost.
 cluster:
+  release: 2003
   nodes: [NODE1, NODE2]
   roles:
     Fax Group:

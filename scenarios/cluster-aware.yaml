@@ -3,7 +3,10 @@ about: >
   Changes made under HKLM\Cluster through the cluster API reach every active node immediately (KB 174070). They need
   no checkpoint, and you can make them from any node.
 cluster:
+  release: 2003
   nodes: [NODE1, NODE2, NODE3]
+  node_properties: {NODE1: {Id: 1}, NODE2: {Id: 2}, NODE3: {Id: 3}}   # NODE1 owns the quorum disk
+  timing: {resource_online: 1s, resource_offline: 1s}
   roles:
     Share Group:
       preferred_owners: [NODE1]

@@ -3,6 +3,7 @@ about: >
   Files on the quorum disk can become damaged (TechNet cc736599; ClusRecHelp). The restore logs event 1024 and falls
   back to the last good checkpoint. The latest change remains only on the node where it was made.
 cluster:
+  release: 2003
   nodes: [NODE1, NODE2]
   roles:
     Print Group:

@@ -4,6 +4,7 @@ about: >
   (Stop-ClusterResource; KB 171791). Bringing a dependent resource online also starts its dependencies. The change to
   Frontend is kept. The change to Database is made while it is offline, and is lost.
 cluster:
+  release: 2003
   nodes: [NODE1, NODE2, NODE3]
   roles:
     Shop Group:

@@ -3,6 +3,7 @@ about: >
   An edit on the passive node stays in its local registry for days, but is never saved to the quorum disk. When the
   node's disk is replaced and the node is rebuilt, the only copy of the edit is lost.
 cluster:
+  release: 2003
   nodes: [NODE1, NODE2]
   roles:
     Print Group:

@@ -3,6 +3,7 @@ about: >
   While the resource is OnlinePending, the cluster is still restoring its checkpoint. An edit made at that time is
   overwritten a moment later, even on the owner node. Wait until the resource is online (/wait), and then edit.
 cluster:
+  release: 2003
   nodes: [NODE1, NODE2]
   roles:
     Print Group:

@@ -4,7 +4,9 @@ about: >
   groups-failbackwindowstart). At 22:00, an administrator is halfway through a change on NODE2. The edit made before
   the failback is saved and moves with the group. The edit made after it remains only on NODE2.
 cluster:
+  release: 2003
   nodes: [NODE1, NODE2]
+  timing: {node_boot: 1min, resource_online: 1s, resource_offline: 1s}
   starts_at: '21:50'
   roles:
     Print Group:
@@ -35,4 +37,3 @@ expect:
   registry: {NODE1: {HKLM\SOFTWARE\Contoso\Spooler: {Port: 9101, Queue: raw}}}
   events: [1135]
   anomalies: []
-accept_warnings: [unmeasured-duration]  # the story needs the default start and stop times

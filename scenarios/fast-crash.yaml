@@ -4,13 +4,14 @@ about: >
   quorum disk. The other node restores the older checkpoint. When the group moves back, the first node's copy is
   overwritten too (fact 133; inferred from MSDN checkpointing). No other procedure would have prevented this.
 cluster:
+  release: 2003
   nodes: [NODE1, NODE2]
   roles:
     Order Group:
       preferred_owners: [NODE1]
       resources:
         Orders: {checkpoints: ['SOFTWARE\Contoso\Orders']}
-  timing: {registry_flush: 50ms}   # the change reaches the local disk in time, but not the quorum disk
+  timing: {node_boot: 1min, registry_flush: 50ms}   # the change reaches the local disk in time, but not the quorum disk
 registry:
   all: {HKLM\SOFTWARE\Contoso\Orders: {Next: 1000}}
 steps:

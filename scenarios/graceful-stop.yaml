@@ -3,6 +3,7 @@ about: >
   "net stop clussvc" first moves the groups. Each resource goes offline and its checkpoints are saved, so even a
   change that has not been saved yet reaches the other node.
 cluster:
+  release: 2003
   nodes: [NODE1, NODE2]
   roles:
     Mail Group:

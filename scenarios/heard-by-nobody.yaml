@@ -8,6 +8,7 @@ about: >
 cluster:
   release: 2003
   nodes: [NODE1, NODE2, NODE3]
+  node_properties: {NODE1: {Id: 1}, NODE2: {Id: 2}, NODE3: {Id: 3}}   # NODE1 owns the quorum disk
   networks:
     Cluster Network: {role: mixed}
   roles:

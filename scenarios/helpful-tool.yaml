@@ -4,6 +4,7 @@ about: >
   therefore made offline, and the checkpoint overwrote it at the restart (KB 278464, KB 297395; fact 129). This
   scenario takes the resource offline, imports the tool's settings from a .reg file, and brings it online.
 cluster:
+  release: 2003
   nodes: [NODE1, NODE2]
   roles:
     Exchange Group:

@@ -6,12 +6,13 @@ about: >
   and the cluster restarts it on the same node. An administrator's change during the hang is kept, because the Cluster
   service monitors the key, not the hung process.
 cluster:
+  release: 2003
   nodes: [NODE1, NODE2]
   roles:
     Print Group:
       preferred_owners: [NODE1]
       resources:
-        Spooler: {checkpoints: ['SOFTWARE\Contoso\Spooler'], detects_hang: true}
+        Spooler: {checkpoints: ['SOFTWARE\Contoso\Spooler'], detects_hang: true, restart_ends_hang: true}
 registry:
   all: {HKLM\SOFTWARE\Contoso\Spooler: {Port: 9100}}
 steps:

@@ -4,6 +4,7 @@ about: >
   but after a failover the key does not exist on the new owner. This happened with Exchange's Backupinformation key
   (KB 245211; fact 134).
 cluster:
+  release: 2003
   nodes: [NODE1, NODE2]
   roles:
     Exchange Group:

@@ -3,6 +3,7 @@ about: >
   Compare with graceful-stop. Killing clussvc.exe causes a failover (KB 257901), and no checkpoints are saved
   (inferred). The change remains only on the old node, which is otherwise running normally.
 cluster:
+  release: 2003
   nodes: [NODE1, NODE2]
   roles:
     Mail Group:

@@ -4,6 +4,7 @@ about: >
   again (or recreated with ClusterRecovery.exe). The new checkpoint is saved from that node's outdated registry, and
   it later overwrites the change on the node where it was made (KB 174070 rule 1, ClusRecHelp; fact 137).
 cluster:
+  release: 2003
   nodes: [NODE1, NODE2]
   roles:
     Index Group:

@@ -3,6 +3,7 @@ about: >
   Windows writes registry changes to the local disk after a delay of several seconds. If power fails before then, an
   edit that is in no checkpoint is lost, even though no restore overwrote it.
 cluster:
+  release: 2003
   nodes: [NODE1, NODE2]
   roles:
     Print Group:

@@ -1,16 +1,17 @@
 scenario: A change survives unless it is made while a colleague restarts the service
 about: >
   The edit can happen at any time within one minute. During that minute, a colleague stops and restarts the service.
-  Without a seed, the edit comes before the restart. Other seeds choose other times, including times when the resource
-  is offline.
+  The edit is lost if it comes while the service is not online. `failsim sweep` counts how often each fate occurs.
+  Write `edit: kept` instead, and `failsim run` shows a timing that fails.
 cluster:
+  release: 2003
   nodes: [NODE1, NODE2]
   roles:
     Print Group:
       preferred_owners: [NODE1]
       resources:
         Spooler: {checkpoints: ['SOFTWARE\Contoso\Spooler']}
-  timing: {checkpoint_save: {between: [100ms, 300ms]}}
+  timing: {resource_online: 1s, resource_offline: 1s, checkpoint_save: {between: [100ms, 300ms]}}
 registry:
   all: {HKLM\SOFTWARE\Contoso\Spooler: {Port: 80}}
 steps:
@@ -23,9 +24,6 @@ steps:
   - at: 50s
     do: Start-ClusterResource Spooler
 until: 2min
-may:
-  - {fault: crash, node: NODE1, at_most: 1}
 expect:
-  writes: {edit: kept}
+  writes: {edit: {fate: [kept, lost], cause: [offline-edit, pending-edit]}}
   resources: {Spooler: {state: Online, node: NODE1}}
-  anomalies: []

@@ -6,6 +6,7 @@ about: >
   is online. A planned move to the other node and back still reverts it. `saves-on-change` makes the same change with
   the behavior of Microsoft Cluster Service (MSCS).
 cluster:
+  release: 2003
   engine: {saves_on_change: false, saves_on_offline: false}
   nodes: [NODE1, NODE2]
   roles:

@@ -5,6 +5,7 @@ about: >
   exists only in failsim. It compares both sides with what the node last restored or saved, and combines their changes
   into a new checkpoint before the restore.
 cluster:
+  release: 2003
   nodes: [NODE1, NODE2]
   policy: merge
   roles:

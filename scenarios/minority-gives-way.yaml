@@ -7,7 +7,7 @@ about: >
   two nodes start the service with the old checkpoint. Before Windows Server 2008, the same node would own the quorum
   disk, keep running, and save the change. To see that, use `failsim run --profile nt4`.
 cluster:
-  profile: wsfc
+  release: 2012 R2
   nodes: [NODE1, NODE2, NODE3]
   roles:
     Print Group:

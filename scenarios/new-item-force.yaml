@@ -4,7 +4,7 @@ about: >
   silently stops monitoring it, and the next owner node gets the old value. A published experiment measured this on a
   three-node cluster (fact 150).
 cluster:
-  profile: wsfc
+  release: 2012 R2
   nodes: [NODE1, NODE2]
   roles:
     Probe Group:

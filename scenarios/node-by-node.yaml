@@ -6,8 +6,9 @@ about: >
   change was saved while all nodes were up, so it reaches the last node. With `release: 2008 R2`, two of five votes
   are not a majority, and the service stops at the third failure.
 cluster:
-  profile: wsfc
+  release: 2012 R2
   nodes: [NODE1, NODE2, NODE3, NODE4, NODE5]
+  quorum: {model: NodeMajority, lower_priority: NODE4}   # of the last two nodes, NODE4 gives up its vote
   roles:
     Print Group:
       preferred_owners: [NODE1, NODE2, NODE3, NODE4, NODE5]

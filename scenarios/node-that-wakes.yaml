@@ -6,7 +6,9 @@ about: >
   disk has a newer owner. The node then detects that it was removed and stops its Cluster service. The change is lost
   when the group moves back.
 cluster:
+  release: 2003
   nodes: [NODE1, NODE2]
+  node_properties: {NODE1: {Id: 1}, NODE2: {Id: 2}}   # NODE1 owns the quorum disk
   roles:
     Print Group:
       preferred_owners: [NODE1]

@@ -3,7 +3,9 @@ about: >
   This is Microsoft's recommended procedure: change the registry only on the active node, and only while the service
   is running (KB 199756). The cluster detects the change and saves it, so later failovers keep it.
 cluster:
+  release: 2003
   nodes: [NODE1, NODE2]
+  timing: {resource_online: 1s, resource_offline: 1s}
   roles:
     Print Group:
       preferred_owners: [NODE1]

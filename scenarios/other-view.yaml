@@ -3,6 +3,7 @@ about: >
   For a 32-bit program, Windows redirects SOFTWARE\Contoso\Dial to SOFTWARE\Wow6432Node\Contoso\Dial. Only the native
   path is checkpointed, so the program's settings are not replicated ([MS-CMRP] 3.1.1.1.1.1; fact 139).
 cluster:
+  release: 2003
   nodes: [NODE1, NODE2]
   roles:
     Dial Group:

@@ -6,6 +6,7 @@ about: >
 cluster:
   release: 2022
   nodes: [APP1, APP2]
+  timing: {resource_online: 1s, resource_offline: 1s}
   roles:
     Orders:
       owner: APP1
@@ -30,3 +31,4 @@ expect:
   resources: {Orders Service: {state: Online, node: APP2}}
   registry: {APP2: {HKLM\SOFTWARE\Contoso\Orders: {Port: 8443, Database: SQLRETIRED}}}
   anomalies: []
+accept_warnings: [unchecked-loss]   # no step writes Database, so its loss has no label to expect

@@ -5,6 +5,7 @@ about: >
   continues. Because the resource did not go offline normally, no final save is made (assumed). An edit made during
   the wait is still kept, because the cluster monitors the key until the process ends.
 cluster:
+  release: 2003
   nodes: [NODE1, NODE2]
   roles:
     Print Group:

@@ -5,7 +5,9 @@ about: >
   made while it is failed. KB 912397 gives the fix: remove the checkpoint, correct the value on the owner node, add
   the checkpoint again, and bring the resource online.
 cluster:
+  release: 2003
   nodes: [NODE1, NODE2]
+  timing: {resource_online: 1s, resource_offline: 1s}
   roles:
     Print Group:
       preferred_owners: [NODE1]
@@ -38,4 +40,4 @@ expect:
   registry: {NODE2: {HKLM\SOFTWARE\Contoso\Spooler: {Port: 9101}}}
   events: [1069, 1254]
   anomalies: []
-accept_warnings: [unmeasured-duration]  # the story needs the default start and stop times
+accept_warnings: [invalid-value]   # the port is mistyped on purpose

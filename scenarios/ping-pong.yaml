@@ -8,6 +8,7 @@ about: >
 cluster:
   release: 2003
   nodes: [NODE1, NODE2]
+  timing: {resource_online: 1s, resource_offline: 1s}
   roles:
     Print Group:
       preferred_owners: [NODE1]
@@ -29,6 +30,7 @@ steps:
     do: reg add HKLM\SOFTWARE\Contoso\Spooler /v Port /t REG_DWORD /d 9100 /f
     as: repair
   - do: cluster resource Spooler /online /wait
+    fails: true
 expect:
   writes: {mistake: kept, repair: {fate: lost, cause: offline-edit}}
   resources: {Spooler: {state: Failed, node: NODE2}}
@@ -37,4 +39,4 @@ expect:
     NODE2: {HKLM\SOFTWARE\Contoso\Spooler: {Port: 91000}}
   events: [1069, 1254]
   anomalies: [stale-read]
-accept_warnings: [unmeasured-duration]  # the story needs the default start and stop times
+accept_warnings: [invalid-value]   # the port is mistyped on purpose

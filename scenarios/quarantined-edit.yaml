@@ -5,6 +5,7 @@ about: >
   it writes the edits to an undo file on the quorum disk and logs an event. Importing that file while the resource is
   online reapplies only those edits, and the cluster saves them.
 cluster:
+  release: 2003
   nodes: [NODE1, NODE2]
   policy: quarantine
   roles:

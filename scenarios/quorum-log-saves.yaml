@@ -5,6 +5,7 @@ about: >
   starts. Its copy of the database is outdated, but it forms the cluster from the database checkpoint and the log on
   the quorum disk (fact 84), so the change is kept.
 cluster:
+  release: 2003
   nodes: [NODE1, NODE2]
   roles:
     Print Group:

@@ -1,10 +1,11 @@
 scenario: An edit survives a power loss only if its save finishes first
 about: >
   An administrator changes the port at some time within 30 seconds, and the node loses power in about the same period.
-  The other node gets the change only if the save finishes before the power loss. Without a seed, the edit is kept.
-  `failsim check` finds the other outcomes. `failsim check --map edit --map step/2` plots them: the edit is kept above
-  the line, and lost if power fails within 300 ms after it.
+  The other node gets the change only if the save finishes before the power loss. The edit is left behind if power
+  fails within 300 ms after it, and is rejected if power has already failed. `failsim check --map edit --map step/2`
+  plots these fates.
 cluster:
+  release: 2003
   nodes: [NODE1, NODE2]
   roles:
     Print Group:
@@ -24,6 +25,5 @@ steps:
     node: NODE1
 until: 2min
 expect:
-  writes: {edit: kept}
+  writes: {edit: {fate: [kept, stranded, lost, rejected], cause: unsaved}}
   resources: {Spooler: {state: Online, node: NODE2}}
-  anomalies: []

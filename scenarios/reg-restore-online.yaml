@@ -4,6 +4,7 @@ about: >
   raises no change notification (winreg RegNotifyChangeKeyValue; fact 132). Nothing is saved until the resource goes
   offline, so even a crash an hour later loses the change.
 cluster:
+  release: 2003
   nodes: [NODE1, NODE2]
   roles:
     Mail Group:

@@ -3,6 +3,7 @@ about: >
   Three commands fail: the value to delete does not exist, the writing application is not running, and the target node
   is down. These writes count as rejected, not lost, because each command reported an error.
 cluster:
+  release: 2003
   nodes: [NODE1, NODE2]
   roles:
     Print Group:

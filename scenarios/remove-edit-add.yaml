@@ -4,6 +4,7 @@ about: >
   checkpoint, correct the value, add the checkpoint again, and bring the resource online (KB 912397). Adding the
   checkpoint saves the key's current contents.
 cluster:
+  release: 2003
   nodes: [NODE1, NODE2]
   roles:
     SQL Group:

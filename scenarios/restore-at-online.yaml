@@ -3,6 +3,7 @@ about: >
   When a resource comes online, the cluster updates the local key from the checkpoint (KB 174070). It restores the key
   and its subkeys before the resource starts (MSDN checkpointing), even on a node where the key did not exist.
 cluster:
+  release: 2003
   nodes: [NODE1, NODE2]
   roles:
     Queue Group:

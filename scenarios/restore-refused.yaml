@@ -3,6 +3,7 @@ about: >
   The change to the queue service's key is saved correctly. When the group moves, another process has the key open on
   the new owner node. The restore fails with event 1024, and the service runs with that node's old quota (KB 310327).
 cluster:
+  release: 2003
   nodes: [NODE1, NODE2]
   roles:
     Queue Group:

@@ -3,6 +3,7 @@ about: >
   A deletion made while the resource is offline is not saved, like any other offline change. The next restore replaces
   the whole key, so the deleted value reappears (KB 174070; MSDN checkpointing; fact 7).
 cluster:
+  release: 2003
   nodes: [NODE1, NODE2]
   roles:
     Feed Group:

@@ -4,6 +4,7 @@ about: >
   at any time. If the change has not been saved yet, it is saved when the resource goes offline. `failsim run` shows
   one timing. `failsim check` proves the result for every move time and disk latency in the given ranges.
 cluster:
+  release: 2003
   nodes: [NODE1, NODE2]
   roles:
     Print Group:

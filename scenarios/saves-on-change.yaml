@@ -4,6 +4,7 @@ about: >
   saves changes while the resource is online, which the protocol only recommends. It also saves when the resource goes
   offline, which the protocol does not mention (KB 174070). Both engine settings shown here are the defaults.
 cluster:
+  release: 2003
   engine: {saves_on_change: true, saves_on_offline: true}
   nodes: [NODE1, NODE2]
   roles:

@@ -4,6 +4,7 @@ about: >
   they are not. This scenario turns that save on. The change is made with reg restore, which raises no change
   notification (winreg RegNotifyChangeKeyValue), so only the save on failure preserves it.
 cluster:
+  release: 2003
   engine: {saves_on_failure: true}
   nodes: [NODE1, NODE2]
   roles:

@@ -6,7 +6,7 @@ about: >
   so its Cluster service and the resource stop (event 1177; askcore 2016-03-21). The change made between the two
   failures was saved on both nodes, and is intact when the second node returns.
 cluster:
-  profile: wsfc
+  release: 2012 R2
   nodes: [NODE1, NODE2]
   quorum: {model: NodeAndFileShareMajority, witness: '\\FILES\Witness'}
   roles:

@@ -7,6 +7,7 @@ cluster:
   release: 2022
   timing: {heartbeats_missed: 10}
   nodes: [NODE1, NODE2]
+  quorum: NodeAndDiskMajority
   roles:
     First Group:
       preferred_owners: [NODE1]

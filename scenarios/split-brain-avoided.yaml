@@ -5,7 +5,9 @@ about: >
   node challenges the reservation, loses the arbitration, and stops its Cluster service. Its groups come online on the
   disk's owner, with the changes that were saved before the network failed.
 cluster:
+  release: 2003
   nodes: [NODE1, NODE2]
+  node_properties: {NODE1: {Id: 1}, NODE2: {Id: 2}}   # NODE1 owns the quorum disk
   roles:
     Print Group:
       preferred_owners: [NODE2]

@@ -4,7 +4,9 @@ about: >
   A repair while the role is offline is reverted. The repair lasts only if the checkpoint is removed first and added
   again afterward (KB 912397).
 cluster:
+  release: 2012 R2
   nodes: [SQL01, SQL02]
+  timing: {resource_online: 1s, resource_offline: 1s}
   sql_server: {version: 2019, instance: PROD, network_name: SQLPROD, checkpoints_on: sql-server, checkpoints: [MSSQLServer]}
   roles:
     SQL Server (PROD):
@@ -27,6 +29,7 @@ steps:
     as: first repair
   - at: 50s            # restores the mistake, and the instance fails
     do: Start-ClusterGroup 'SQL Server (PROD)'
+    fails: true
   - at: 2min
     do: cluster res "SQL Server (PROD)" /removecheckpoints:"SOFTWARE\Microsoft\Microsoft SQL Server\MSSQL15.PROD\MSSQLServer"
   - do: reg add "HKLM\SOFTWARE\Microsoft\Microsoft SQL Server\MSSQL15.PROD\MSSQLServer\Parameters" /v SQLArg0 /d "-dS:\Data\master.mdf" /f
@@ -37,4 +40,3 @@ expect:
   writes: {mistake: superseded, first repair: {fate: lost, cause: offline-edit}, second repair: kept}
   resources: {SQL Server (PROD): {state: Online, node: SQL01}}
   anomalies: [stale-read]
-accept_warnings: [unmeasured-duration]  # the story needs the default start and stop times

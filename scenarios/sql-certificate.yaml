@@ -3,6 +3,7 @@ about: >
   Each node gets the thumbprint of its own certificate. The value is in a checkpointed key, so the owner node's
   thumbprint replaces the other at the next failover. Install one certificate on all nodes instead (fact 130).
 cluster:
+  release: 2012 R2
   nodes: [SQL01, SQL02]
   sql_server: {version: 2019, instance: PROD, network_name: SQLPROD}
 steps:

@@ -6,6 +6,7 @@ about: >
 cluster:
   release: 2022
   sites: {Main: [SQL01, SQL02], DR: [SQL03]}
+  node_properties: {SQL01: {Id: 1}, SQL02: {Id: 2}, SQL03: {Id: 3}}
   sql_server:
     version: 2022
     availability_group: Sales
@@ -21,9 +22,10 @@ steps:
       Invoke-DbaAgFailover -SqlInstance SQL03 -AvailabilityGroup Sales -Force
       Set-DbaAgReplica -SqlInstance SQL03 -AvailabilityGroup Sales -Replica SQL03 -AvailabilityMode SynchronousCommit
   - {at: 45min, on: SQL02, shell: tsql, script: ALTER DATABASE Orders SET HADR RESUME}
-  - {at: 50min, on: SQL01, shell: tsql, script: ALTER AVAILABILITY GROUP Sales FAILOVER}
+  - {at: 50min, on: SQL01, shell: tsql, script: ALTER AVAILABILITY GROUP Sales FAILOVER, fails: true}
   - {at: 55min, on: SQL02, shell: tsql, script: ALTER AVAILABILITY GROUP Sales FAILOVER}
 expect:
   resources: {Sales: {state: Online, node: SQL02}}
   writes: {line 3: kept}
   anomalies: []
+accept_warnings: [possible-data-loss]   # the price of a forced failover

@@ -3,6 +3,7 @@ about: >
   A DBA takes the role offline, sets the port with SMO and brings the role online, which restores the old port.
   The same change is kept when it is made on the owner node while the instance is running (KB 912397).
 cluster:
+  release: 2012 R2
   nodes: [SQL01, SQL02]
   sql_server: {version: 2019, instance: PROD, network_name: SQLPROD}
 steps:

@@ -3,6 +3,7 @@ about: >
   To avoid downtime, a DBA adds a startup trace flag on SQL02 and then moves the instance there. dbatools cannot
   connect to a node's name, so it writes that node's registry, which the cluster then overwrites (fact 130).
 cluster:
+  release: 2012 R2
   nodes: [SQL01, SQL02]
   sql_server: {version: 2019, instance: PROD, network_name: SQLPROD}
 steps:

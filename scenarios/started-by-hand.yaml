@@ -4,6 +4,7 @@ about: >
   resource offline, so it does not monitor the key. When the resource comes online, the checkpoint overwrites the
   changes (KB 188674, KB 238063; fact 140).
 cluster:
+  release: 2003
   nodes: [NODE1, NODE2]
   roles:
     SQL Group:

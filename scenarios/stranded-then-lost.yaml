@@ -4,6 +4,7 @@ about: >
   remains on the old node. It looks correct in regedit there, but the service does not use it. When the group moves
   back, the checkpoint overwrites it (KB 174070; MSDN checkpointing).
 cluster:
+  release: 2003
   nodes: [NODE1, NODE2]
   roles:
     Print Group:

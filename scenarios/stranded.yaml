@@ -7,6 +7,7 @@ cluster:
   release: 2022
   timing: {heartbeats_missed: 10, resource_offline: 1s}
   nodes: [NODE1, NODE2]
+  quorum: NodeAndDiskMajority
   roles:
     Print Group:
       preferred_owners: [NODE1]

@@ -4,6 +4,7 @@ about: >
   enough to correct the path, and the next restore reverts every offline correction. To fix this, remove the
   checkpoint, correct the value, and add the checkpoint again (KB 912397, KB 290651; fact 128).
 cluster:
+  release: 2003
   nodes: [NODE1, NODE2]
   roles:
     SQL Group:

@@ -6,9 +6,9 @@ about: >
   restores the checkpoint over the change. To avoid this, make changes while the resource is online, and configure a
   witness.
 cluster:
-  profile: wsfc
+  release: 2012 R2
   nodes: [NODE1, NODE2]
-  quorum: {model: NodeMajority}
+  quorum: {model: NodeMajority, lower_priority: NODE1}   # without this, either node can lose its vote
   roles:
     Print Group:
       preferred_owners: [NODE1, NODE2]

@@ -4,6 +4,7 @@ about: >
   correction is reverted each time the resource comes online. Checkpoint only the Parameters and Diagnostics subkeys
   (KB 290651, KB 237541; fact 135).
 cluster:
+  release: 2003
   nodes: [NODE1, NODE2]
   roles:
     Exchange Group:

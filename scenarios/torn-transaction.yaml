@@ -4,6 +4,7 @@ about: >
   together, so it saves after each change. The node crashes between the two saves, and the other node starts with the
   new host and the old port.
 cluster:
+  release: 2003
   nodes: [NODE1, NODE2]
   roles:
     Link Group:

@@ -5,7 +5,7 @@ about: >
   would be restored when the resource comes online. The same kind of edit is kept when it is made while the resource
   is online.
 cluster:
-  profile: wsfc
+  release: 2012 R2
   nodes: [NODE1, NODE2]
   roles:
     Print Group:

@@ -4,7 +4,9 @@ about: >
   Progress" key was added while the store was offline, and disappeared when the store came online (KB 188674;
   RegRestoreKey behaves the same way).
 cluster:
+  release: 2003
   nodes: [NODE1, NODE2]
+  timing: {resource_online: 1s, resource_offline: 1s}
   roles:
     Exchange Group:
       preferred_owners: [NODE1]
@@ -25,4 +27,3 @@ expect:
   resources: {Information Store: {state: Online, node: NODE1}}
   registry: {NODE1: {HKLM\SYSTEM\CurrentControlSet\Services\MSExchangeIS\Restore in Progress: null}}
   anomalies: [stale-read]
-accept_warnings: [unmeasured-duration]  # the story needs the default start and stop times

@@ -4,6 +4,7 @@ about: >
   service's change and saves a checkpoint, but the checkpoint does not include the volatile key. failsim assumes that
   a restore also removes the local volatile key; this is not documented.
 cluster:
+  release: 2003
   nodes: [NODE1, NODE2]
   roles:
     Cache Group:

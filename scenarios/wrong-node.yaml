@@ -3,6 +3,7 @@ about: >
   An administrator edits the registry on NODE2 while the group is running on NODE1. The cluster does not save the
   change. At the next failover, it restores the checkpoint over it (KB 199756; MSDN checkpointing; fact 130).
 cluster:
+  release: 2003
   nodes: [NODE1, NODE2]
   roles:
     SQL Group:

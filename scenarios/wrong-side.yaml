@@ -5,7 +5,9 @@ about: >
   cannot reach the quorum disk, and the node's Cluster service stops seconds later. The other node starts the service
   with the old checkpoint. When the group moves back, the change is reverted (facts 76-80).
 cluster:
+  release: 2003
   nodes: [NODE1, NODE2]
+  node_properties: {NODE1: {Id: 1}, NODE2: {Id: 2}}   # NODE1 owns the quorum disk
   roles:
     Print Group:
       preferred_owners: [NODE2]

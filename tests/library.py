@@ -14,6 +14,8 @@ from tests.support.runs import run_once
 ROOT = Path(__file__).parent.parent
 FILES = sorted((ROOT / "scenarios").glob("*.yaml"))
 NAMES = [path.stem for path in FILES]
+UNSAFE = ROOT / "tests" / "support" / "unsafe"
+"""Scenarios of the library that expect an edit to be kept, and so fail in some timings."""
 RUNBOOKS = sorted((ROOT / "scenarios").glob("*.txt"))
 
 
@@ -27,6 +29,11 @@ def scenario(name: str) -> Scenario:
 def variants(name: str) -> list[Scenario]:
     """Every variant of a scenario of the library."""
     return failsim.variants(ROOT / "scenarios" / f"{name}.yaml")
+
+
+@cache
+def unsafe(name: str) -> Scenario:
+    return failsim.load(UNSAFE / f"{name}.yaml")
 
 
 @cache

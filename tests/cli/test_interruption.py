@@ -20,13 +20,13 @@ import pytest
 
 import failsim
 from failsim.explore.runs.executors import process_pool
-from tests.library import ROOT
+from tests.library import ROOT, UNSAFE
 from tests.support.runs import run_once
 
 pytestmark = pytest.mark.skipif(not sys.platform.startswith("linux"), reason="asks /proc what runs")
 
 EDIT = str(ROOT / "scenarios" / "offline-edit.yaml")
-WINDOW = str(ROOT / "scenarios" / "maintenance-window.yaml")
+WINDOW = str(UNSAFE / "maintenance-window.yaml")
 TIDY = str(ROOT / "scenarios" / "tidy-change.txt")
 OPEN_END = ("--naive", "--until", "3650d")
 AT_WORK = 2.2

@@ -18,13 +18,15 @@ from tests.support.runs import run_once
 def test_a_story_states_all_its_expectations(name: str) -> None:
     """Every labelled write has its fate expected, every loss its cause, and the anomalies are stated."""
     found = scenario(name)
+    assert found.origin.release
     assert found.about, "a story has a paragraph for its reader"
     labels = {step.label for step in found.steps if step.label not in (None, "a reboot")}  # it writes nothing
     if found.scripted:  # a script labels its writes by line
         labels |= {write.label for write in verdict_of(name).writes}
     assert set(found.expect.writes) == labels
+    has_several_fates = any(len(each.fates) > 1 for each in found.expect.writes.values())
     # A loss in some timings only comes with an anomaly in those, which no list can state.
-    assert found.expect.anomalies is not None or found.tolerate is not None or name == "16-edit-during-restart"
+    assert found.expect.anomalies is not None or found.tolerate is not None or has_several_fates
     assert found.expect.resources
     for label, expected in found.expect.writes.items():
         if {Fate.LOST, Fate.STRANDED} & set(expected.fates):
@@ -61,7 +63,7 @@ def test_the_library_reaches_every_fate_and_cause() -> None:
         ("13-rolling-patch", "-Force -Wait", "-Force", "at most 10 s of downtime"),
         ("14-failed-rollback", "-Value 80800", "-Value 8080", "first rollback: expected lost"),
         ("15-version-matrix", "NodeAndDiskMajority", "NodeMajority, lower_priority: NODE2", "quorum: expected kept"),
-        ("16-edit-during-restart", "[1s, 100s]", "[30s, 100s]", "edit: expected kept, found lost"),
+        ("16-edit-during-restart", "fate: [kept, lost]", "fate: lost", "edit: expected lost"),
     ],
 )
 def test_a_lesson_fails_without_its_cause(name: str, old: str, new: str, failure: str) -> None:

@@ -25,7 +25,7 @@ from failsim.scenario.model import Scenario
 from failsim.simulated.run import run
 from tests import sizes
 from tests.explore.open_times import CASES, NARROW, made, write
-from tests.library import NAMES, ROOT, scenario
+from tests.library import NAMES, ROOT, UNSAFE, scenario, unsafe
 from tests.support.runs import run_once
 
 
@@ -194,7 +194,7 @@ def test_schedule_count(name: str) -> None:
 
 @pytest.mark.slow
 def test_check_reports_each_possible_fate_and_its_schedule() -> None:
-    checked = failsim.check(scenario("race-with-failover"))
+    checked = failsim.check(unsafe("race-with-failover"))
     edit = checked.writes["edit"]
     assert checked.complete
     assert checked.passed is False
@@ -248,7 +248,7 @@ def test_schedule_limit_is_inconclusive_but_keeps_counterexamples() -> None:
     assert (checked.schedules, checked.passed) == (10, None)
     assert checked.left[0].startswith("the search stopped early (--at-most 10 was reached), so some timings ")
     assert all(writes.always is None for writes in checked.writes.values())
-    assert check(scenario("maintenance-window"), at_most=40, only_expected=True).passed is False
+    assert check(unsafe("maintenance-window"), at_most=40, only_expected=True).passed is False
 
 
 def test_ctrl_c_stops_a_check_and_reports_partial_results() -> None:
@@ -308,7 +308,7 @@ def test_cli_shows_the_fate_of_a_step_without_a_label(capsys: pytest.CaptureFixt
 @pytest.mark.long
 @pytest.mark.slow
 def test_cli_shows_a_counterexample_or_the_remaining_work(capsys: pytest.CaptureFixture[str]) -> None:
-    file = str(ROOT / "scenarios" / "maintenance-window.yaml")
+    file = str(UNSAFE / "maintenance-window.yaml")
     status, out, _ = called(capsys, "check", file, "--at-most", "60", "--jobs", "1", "--verbose")
     assert status == 1
     assert "failsim replay fs1-" in out
@@ -319,7 +319,7 @@ def test_cli_shows_a_counterexample_or_the_remaining_work(capsys: pytest.Capture
 
 @pytest.mark.slow
 def test_check_respects_its_time_limit_and_says_how_to_finish(capsys: pytest.CaptureFixture[str]) -> None:
-    file = str(ROOT / "scenarios" / "maintenance-window.yaml")
+    file = str(UNSAFE / "maintenance-window.yaml")
     status, out, err = called(capsys, "check", file, "--within", "0s", "--jobs", "1")
     assert (status, err) == (1, "")  # a random run fails
     assert "Inconclusive:" in out

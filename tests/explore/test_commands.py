@@ -8,9 +8,9 @@ from pathlib import Path
 import pytest
 
 from failsim.cli import main
-from tests.library import ROOT
+from tests.library import ROOT, UNSAFE
 
-WINDOW = str(ROOT / "scenarios" / "maintenance-window.yaml")
+WINDOW = str(UNSAFE / "maintenance-window.yaml")
 
 
 def called(capsys: pytest.CaptureFixture[str], *arguments: str) -> tuple[int, str, str]:
@@ -66,11 +66,11 @@ def test_token_with_a_missing_scenario_asks_for_the_file(
     capsys: pytest.CaptureFixture[str], tmp_path: Path, monkeypatch: pytest.MonkeyPatch
 ) -> None:
     monkeypatch.chdir(ROOT)
-    document, token = token_of(capsys, "scenarios/maintenance-window.yaml", "--seed", "3")
+    document, token = token_of(capsys, "tests/support/unsafe/maintenance-window.yaml", "--seed", "3")
     monkeypatch.chdir(tmp_path)
     status, _, err = called(capsys, "replay", token)
     assert status == 2
-    assert err.endswith("'scenarios/maintenance-window.yaml' not found; pass its path after the token\n")
+    assert err.endswith("unsafe/maintenance-window.yaml' not found; pass its path after the token\n")
     status, out, err = called(capsys, "replay", token, WINDOW, "--json")
     assert (status, err) == (0 if document["passed"] else 1, "")
     assert json.loads(out)["history_sha256"] == document["history_sha256"]

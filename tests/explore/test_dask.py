@@ -13,7 +13,7 @@ import pytest
 import failsim
 from failsim.explore import sweep as module
 from failsim.explore.runs.executors import DaskError, DaskExecutor, dask_executor
-from tests.library import scenario
+from tests.library import scenario, unsafe
 
 distributed = pytest.importorskip("distributed", reason="a Dask cluster needs the extra dask")
 
@@ -26,7 +26,7 @@ pytestmark = [
 
 @pytest.mark.long
 def test_a_worker_killed_in_the_middle_changes_nothing(monkeypatch: pytest.MonkeyPatch) -> None:
-    found = scenario("maintenance-window")
+    found = unsafe("maintenance-window")
     seeds = 300
     plain = failsim.sweep(found, seeds=seeds, jobs=1)
     monkeypatch.setattr(module, "BATCH", 400)

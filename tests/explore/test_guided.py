@@ -17,9 +17,9 @@ from failsim.explore.runs.rerun import run_scenario
 from failsim.explore.sampling.journal import NAME, JournalError
 from failsim.history.jsonl import to_lines
 from failsim.judge.later_findings import NO_FINDINGS, attach_findings
-from tests.library import ROOT, scenario
+from tests.library import UNSAFE, unsafe
 
-WINDOW = str(ROOT / "scenarios" / "maintenance-window.yaml")
+WINDOW = str(UNSAFE / "maintenance-window.yaml")
 SEEDS = 60
 
 TEXT = r"""
@@ -89,7 +89,7 @@ def test_pinned_choices_are_preserved() -> None:
 
 @pytest.mark.slow
 def test_guided_sweep_is_deterministic_and_first_runs_replay() -> None:
-    of = scenario("maintenance-window")
+    of = unsafe("maintenance-window")
     found = failsim.sweep(of, seeds=SEEDS, guided=True, jobs=1)
     with ThreadPoolExecutor(3) as threads:
         assert failsim.sweep(of, seeds=SEEDS, guided=True, executor=threads) == found
@@ -105,7 +105,7 @@ def test_guided_sweep_is_deterministic_and_first_runs_replay() -> None:
 @pytest.mark.long
 @pytest.mark.slow
 def test_guided_sweep_resumes_but_not_as_a_plain_sweep(tmp_path: Path) -> None:
-    of = scenario("maintenance-window")
+    of = unsafe("maintenance-window")
     whole = failsim.sweep(of, seeds=SEEDS, guided=True)
     failsim.sweep(of, seeds=SEEDS // 2, guided=True, out=tmp_path)
     assert failsim.sweep(of, seeds=SEEDS, guided=True, out=tmp_path) == whole
@@ -116,7 +116,7 @@ def test_guided_sweep_resumes_but_not_as_a_plain_sweep(tmp_path: Path) -> None:
 @pytest.mark.long
 @pytest.mark.slow
 def test_guided_shares_are_not_reported_as_estimates(capsys: pytest.CaptureFixture[str]) -> None:
-    document = failsim.sweep(scenario("maintenance-window"), seeds=20, guided=True).to_json()
+    document = failsim.sweep(unsafe("maintenance-window"), seeds=20, guided=True).to_json()
     assert document["guided"]
     assert not any("ci95" in share for share in document["writes"]["edit"]["fates"].values())
     with pytest.raises(SystemExit):

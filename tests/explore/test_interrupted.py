@@ -15,9 +15,9 @@ import pytest
 from failsim.explore.check import check
 from failsim.explore.checker.search import PathSearch, gc_disabled
 from failsim.explore.checker.tally import Tally
-from tests.library import ROOT, scenario
+from tests.library import UNSAFE, unsafe
 
-WINDOW = str(ROOT / "scenarios" / "maintenance-window.yaml")
+WINDOW = str(UNSAFE / "maintenance-window.yaml")
 DONE = 600
 """More than one process explores alone, fewer than there are."""
 
@@ -95,7 +95,7 @@ def test_search_leaves_no_reference_cycles() -> None:
     def left_by(leaves: int) -> int:
         gc.collect()
         with gc_disabled():
-            search, tally = PathSearch(scenario("maintenance-window")), Tally()
+            search, tally = PathSearch(unsafe("maintenance-window")), Tally()
             for _, leaf in zip(range(leaves), search, strict=False):
                 tally.add(leaf)
             del search, leaf
@@ -110,5 +110,5 @@ def test_check_interrupted_on_its_only_path_is_incomplete(monkeypatch: pytest.Mo
         raise KeyboardInterrupt
 
     monkeypatch.setattr(PathSearch, "_follow", stop)
-    checked = check(scenario("race-with-failover"))
+    checked = check(unsafe("race-with-failover"))
     assert checked.left == ("the search stopped early (interrupted), so some timings were not checked",)

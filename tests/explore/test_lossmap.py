@@ -19,7 +19,7 @@ from failsim.scenario.model import Scenario
 from failsim.simulated.run import run
 from tests import sizes
 from tests.explore import generated_maps
-from tests.library import ROOT, scenario
+from tests.library import UNSAFE, unsafe
 from tests.support.builder import do, nodes
 
 SPAN = st.tuples(st.integers(-6, 6), st.integers(-6, 6)).map(lambda pair: (min(pair), max(pair)))
@@ -180,7 +180,7 @@ def test_unused_latency_error_lists_the_used_ones() -> None:
 
 @pytest.mark.slow
 def test_the_command_draws_the_map(capsys: pytest.CaptureFixture[str]) -> None:
-    file = str(ROOT / "scenarios" / "race-with-failover.yaml")
+    file = str(UNSAFE / "race-with-failover.yaml")
     with pytest.raises(SystemExit) as end:
         main(["check", file, "--map", "edit", "--map", "step/2"], prog_name="failsim")
     picture = capsys.readouterr().out
@@ -190,7 +190,7 @@ def test_the_command_draws_the_map(capsys: pytest.CaptureFixture[str]) -> None:
         main(["check", file, "--map", "edit", "--map", "step/2", "--json"], prog_name="failsim")
     document = json.loads(capsys.readouterr().out)
     assert document.pop("summary")["passed"] is False
-    assert document == failsim.loss_map(scenario("race-with-failover"), "edit", "step/2").to_json() | {"file": file}
+    assert document == failsim.loss_map(unsafe("race-with-failover"), "edit", "step/2").to_json() | {"file": file}
 
 
 @pytest.mark.slow

@@ -21,7 +21,7 @@ from failsim.history.jsonl import to_lines
 from failsim.registry import KeyPath, KeyTree, Value
 from failsim.scenario.model import At, Do, LimitKinds, Scenario, Step
 from failsim.scenario.notes import Origin
-from tests.library import NAMES, scenario
+from tests.library import NAMES, scenario, unsafe
 from tests.support.runs import run_once
 
 WINDOWS = r"""
@@ -93,7 +93,7 @@ def test_untrusted_bytes_run_no_code_and_give_no_traceback(data: bytes) -> None:
 
 
 def test_every_mistyped_character_is_noticed() -> None:
-    token = run_once(scenario("maintenance-window"), seed=3).replay
+    token = run_once(unsafe("maintenance-window"), seed=3).replay
     for at in range(len(token)):
         for other in ("a", "B", "7", "_", ""):
             wrong = token[:at] + other + token[at + 1 :]
@@ -110,7 +110,7 @@ def test_invalid_token_is_a_one_line_error(text: str, prefix: str) -> None:
 
 
 def test_whitespace_in_a_token_is_ignored() -> None:
-    token = run_once(scenario("maintenance-window"), seed=3).replay
+    token = run_once(unsafe("maintenance-window"), seed=3).replay
     assert decode_token(f"  {token[:30]}\n  {token[30:60]} {token[60:]}\r\n") == decode_token(token)
 
 

@@ -5,7 +5,7 @@ import pytest
 import failsim
 from failsim.explore.checker.path import SymbolicPath
 from failsim.explore.checker.search import StopSearch
-from tests.library import ROOT
+from tests.library import UNSAFE
 
 
 class Branch(int):
@@ -29,7 +29,7 @@ def test_each_recorded_decision_is_used_at_its_own_fork(monkeypatch):
         return int(taken)
 
     monkeypatch.setattr(SymbolicPath, "decide", decide_and_compare)
-    text = (ROOT / "scenarios/maintenance-window.yaml").read_text(encoding="utf-8")
+    text = (UNSAFE / "maintenance-window.yaml").read_text(encoding="utf-8")
     failsim.check(failsim.loads(text.replace("at_most: 1", "at_most: 3}\n  - {fault: fail, resource: Spooler")))
     assert len(matches) >= 1000
     assert all(matches)

@@ -15,7 +15,7 @@ from failsim.explore.shrinker.target import ShrinkError
 from failsim.syntax.yaml_document import compose
 from failsim.syntax.yaml_writer import write
 from tests import sizes
-from tests.library import scenario
+from tests.library import scenario, unsafe
 from tests.reference.timeline import generate, to_yaml
 from tests.support.runs import run_once
 
@@ -174,7 +174,7 @@ def test_random_choices_are_written_as_steps() -> None:
 
 @pytest.mark.slow
 def test_shrunk_scenario_fails_with_the_same_message() -> None:
-    run = run_once(scenario("maintenance-window"), seed=0)
+    run = run_once(unsafe("maintenance-window"), seed=0)
     small = failsim.shrink(run.replay)
     assert run.failures[0] in small.verdict.failures
     assert small.steps == 3
@@ -203,7 +203,7 @@ def test_nothing_to_shrink_is_reported() -> None:
         failsim.shrink(run_once(scenario("online-edit")).replay)
     with pytest.raises(ShrinkError, match="unknown write 'x'; labels in this run: 'edit'"):
         failsim.shrink(run_once(scenario("online-edit")).replay, write="x")
-    run = run_once(scenario("maintenance-window"), seed=3)
+    run = run_once(unsafe("maintenance-window"), seed=3)
     with pytest.raises(ShrinkError, match="diverged"):
         failsim.shrink(run.replay, scenario("offline-edit"))
 

@@ -20,7 +20,7 @@ from tests import sizes
 from tests.benchmarks.growth import answers, procedure
 from tests.explore.attack import made
 from tests.explore.open_times import CASES
-from tests.library import scenario
+from tests.library import unsafe
 from tests.support.regressions import regression
 
 SOME = sizes.sized(3, 200)
@@ -98,7 +98,7 @@ def test_timeout_while_shortening_schedules_keeps_the_proof() -> None:
 
     ended = []
     with patch.object(strategy, "SHORTER", 0):
-        found = check(scenario("maintenance-window"), progress=progress)
+        found = check(unsafe("maintenance-window"), progress=progress)
     assert ended == [True]
     assert found.complete
     assert set(found.writes["edit"].fates) == {"kept", "lost", "rejected", "stranded"}

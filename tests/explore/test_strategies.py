@@ -14,10 +14,10 @@ from failsim.explore.runs.token import decode_token
 from failsim.history.jsonl import to_lines
 from failsim.strategies import Schedule, runs, scenarios, schedules
 from tests import sizes
-from tests.library import ROOT, scenario
+from tests.library import ROOT, unsafe
 from tests.support.runs import run_once
 
-WINDOW = scenario("maintenance-window")
+WINDOW = unsafe("maintenance-window")
 calm = settings(deadline=None, max_examples=sizes.EXAMPLES, suppress_health_check=list(HealthCheck), database=None)
 
 

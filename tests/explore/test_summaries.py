@@ -13,12 +13,11 @@ from failsim.explore.sampling.journal import NAME
 from failsim.report.failure_text import extract_stable_lines, render_golden
 from failsim.report.markdown import markdown
 from failsim.report.regions import describe_region
-from tests.library import ROOT, scenario
+from tests.library import ROOT, UNSAFE, scenario, unsafe
 from tests.support.runs import run_once
 
-RACE, OFFLINE, SAFE = (
-    str(ROOT / "scenarios" / f"{name}.yaml") for name in ("race-with-failover", "offline-edit", "safe-procedure")
-)
+RACE = str(UNSAFE / "race-with-failover.yaml")
+OFFLINE, SAFE = (str(ROOT / "scenarios" / f"{name}.yaml") for name in ("offline-edit", "safe-procedure"))
 WORDS = {0: "PASS: ", 1: "FAIL: ", 3: "INCONCLUSIVE: "}
 
 
@@ -77,9 +76,9 @@ def test_markdown_calls_an_expected_loss_a_loss() -> None:
 
 @pytest.mark.long
 def test_a_region_is_described_by_the_conditions_that_matter() -> None:
-    drawing = failsim.loss_map(scenario("race-with-failover"), "edit", "step/2")
+    drawing = failsim.loss_map(unsafe("race-with-failover"), "edit", "step/2")
     assert not drawing.overlapping
-    assert failsim.loss_map(scenario("race-with-failover"), "edit").overlapping
+    assert failsim.loss_map(unsafe("race-with-failover"), "edit").overlapping
     document = drawing.to_json()
     assert {each["fates"]["edit"]: describe_region(each, document) for each in document["regions"]} == {
         "lost": "step 2 (crash NODE1) comes within 0.3 s after step 1 (edit)",

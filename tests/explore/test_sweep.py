@@ -25,17 +25,17 @@ from failsim.explore.runs.executors import process_pool
 from failsim.explore.sampling.journal import NAME, JournalError
 from failsim.history.jsonl import to_lines
 from tests import sizes
-from tests.library import ROOT, scenario
+from tests.library import ROOT, UNSAFE, scenario, unsafe
 from tests.support.runs import run_once
 
-WINDOW = ROOT / "scenarios" / "maintenance-window.yaml"
+WINDOW = UNSAFE / "maintenance-window.yaml"
 SEEDS = 150
 
 
 @pytest.fixture(scope="module")
 def plain() -> failsim.Sweep:
     """The result of running the whole sweep here."""
-    return failsim.sweep(scenario("maintenance-window"), seeds=SEEDS, jobs=1)
+    return failsim.sweep(unsafe("maintenance-window"), seeds=SEEDS, jobs=1)
 
 
 class Backwards(Executor):
@@ -57,7 +57,7 @@ class Backwards(Executor):
 @pytest.mark.slow
 def test_run_17_is_the_run_of_seed_17(plain: failsim.Sweep) -> None:
     """Seeds are 0 ... N-1, and `run --seed 17` is sweep's run 17, `may` faults included."""
-    runs = [run_once(scenario("maintenance-window"), seed=seed) for seed in range(SEEDS)]
+    runs = [run_once(unsafe("maintenance-window"), seed=seed) for seed in range(SEEDS)]
     fates = [str(run.writes["edit"].fate) for run in runs if "edit" in run.writes]
     assert {fate: share.count for fate, share in plain.writes["edit"].fates.items()} == Counter(fates)
     for fate, share in plain.writes["edit"].fates.items():
@@ -70,7 +70,7 @@ def test_run_17_is_the_run_of_seed_17(plain: failsim.Sweep) -> None:
 
 @pytest.mark.long
 def test_result_is_independent_of_the_executor(plain: failsim.Sweep, monkeypatch: pytest.MonkeyPatch) -> None:
-    found = scenario("maintenance-window")
+    found = unsafe("maintenance-window")
     with process_pool(2) as pool:
         assert failsim.sweep(found, seeds=SEEDS, executor=pool) == plain
     monkeypatch.setattr(module, "BATCH", 200)
@@ -95,7 +95,7 @@ def test_batches_are_smaller_towards_the_end(plain: failsim.Sweep, monkeypatch: 
     """So nobody waits long for who is handed the last one. Every seed is in one batch."""
     monkeypatch.setattr(module, "BATCH", 400)
     with Noting(1) as noting:
-        assert failsim.sweep(scenario("maintenance-window"), seeds=SEEDS, executor=noting, jobs=2) == plain
+        assert failsim.sweep(unsafe("maintenance-window"), seeds=SEEDS, executor=noting, jobs=2) == plain
     counts = [end - begin for begin, end in noting.spans]
     assert [seed for begin, end in noting.spans for seed in range(begin, end)] == list(range(SEEDS))
     assert counts == sorted(counts, reverse=True)
@@ -128,7 +128,7 @@ def test_damaged_journal_neither_loses_nor_repeats_seeds(
     plain: failsim.Sweep, tmp_path: Path, monkeypatch: pytest.MonkeyPatch
 ) -> None:
     monkeypatch.setattr(module, "BATCH", 300)
-    found = scenario("maintenance-window")
+    found = unsafe("maintenance-window")
     assert failsim.sweep(found, seeds=SEEDS, out=tmp_path / "whole") == plain
     data = (tmp_path / "whole" / NAME).read_bytes()
     rng = random.Random(1)
@@ -146,7 +146,7 @@ def test_sweep_resumes_with_more_or_fewer_seeds(
     plain: failsim.Sweep, tmp_path: Path, monkeypatch: pytest.MonkeyPatch
 ) -> None:
     monkeypatch.setattr(module, "BATCH", 300)
-    found = scenario("maintenance-window")
+    found = unsafe("maintenance-window")
     few = failsim.sweep(found, seeds=40, out=tmp_path)
     progress_calls: list[tuple[int, int]] = []
     assert failsim.sweep(found, seeds=SEEDS, out=tmp_path, progress=lambda *each: progress_calls.append(each)) == plain
@@ -155,12 +155,12 @@ def test_sweep_resumes_with_more_or_fewer_seeds(
 
 
 def test_journal_of_another_sweep_is_rejected(tmp_path: Path) -> None:
-    failsim.sweep(scenario("maintenance-window"), seeds=2, out=tmp_path)
+    failsim.sweep(unsafe("maintenance-window"), seeds=2, out=tmp_path)
     wrongs: list[Callable[[], failsim.Sweep]] = [
         lambda: failsim.sweep(scenario("offline-edit"), seeds=2, out=tmp_path),
-        lambda: failsim.sweep(scenario("maintenance-window"), seeds=2, out=tmp_path, policy="merge"),
-        lambda: failsim.sweep(scenario("maintenance-window"), seeds=2, out=tmp_path, until=90_000_000),
-        lambda: failsim.sweep(scenario("maintenance-window"), seeds=2, out=WINDOW),
+        lambda: failsim.sweep(unsafe("maintenance-window"), seeds=2, out=tmp_path, policy="merge"),
+        lambda: failsim.sweep(unsafe("maintenance-window"), seeds=2, out=tmp_path, until=90_000_000),
+        lambda: failsim.sweep(unsafe("maintenance-window"), seeds=2, out=WINDOW),
     ]
     for wrong in wrongs:
         with pytest.raises(JournalError) as refused:

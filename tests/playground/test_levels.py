@@ -9,6 +9,7 @@ import yaml
 from click.testing import CliRunner
 from msgspec.structs import replace
 
+import failsim
 from failsim.cli import main
 from failsim.playground import goals
 from failsim.playground.game import play
@@ -125,16 +126,23 @@ def test_winning_the_storm_replays_the_crash_that_the_second_edit_repairs():
     assert goal.timings > 4
 
 
+@pytest.mark.slow
+@pytest.mark.parametrize("name", WITH_GOAL)
+def test_the_download_of_a_solved_level_passes_in_every_timing(name):
+    result = failsim.run(failsim.loads(respond(LEVELS[name], LEVELS[name].solution).scenario))
+    assert (result.passed, result.reasons) == (True, ())
+
+
 @pytest.mark.sampled(first=1)
 @pytest.mark.slow
 @pytest.mark.parametrize(
     ("name", "actions", "exit_code", "expected"),
     [
-        ("new-port", LEVELS["new-port"].solution, 1, "edit-1: Port = 8080 is LOST (offline-edit)\n"),
+        ("new-port", LEVELS["new-port"].solution, 0, "edit-1: Port = 8080 is LOST (offline-edit)\n"),
         ("second-try", LEVELS["second-try"].solution, 0, "edit-1: Port = 8080 is KEPT\n"),
         ("storm", LEVELS["storm"].wrong[0], 1, "Port = 8080 is lost if step 2 (crash NODE1) comes"),
         ("storm", LEVELS["storm"].wrong[3], 1, "deletes Port on purpose"),
-        ("storm", LEVELS["storm"].solution, 0, "WARNING: in some timings, Port = 8080 on NODE1 is lost, because"),
+        ("storm", LEVELS["storm"].solution, 0, "PASS: "),
     ],
 )
 def test_checking_the_downloaded_scenario_continues_the_lesson(tmp_path, name, actions, exit_code, expected):

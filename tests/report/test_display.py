@@ -10,12 +10,12 @@ import failsim
 from failsim.history.ledger import Ledger
 from failsim.registry import KeyPath, Value, physical
 from failsim.report.moment import ABSENT
-from tests.library import NAMES, ROOT, scenario, verdict_of
+from tests.library import NAMES, ROOT, scenario, unsafe, verdict_of
 from tests.report import hostile
 from tests.support.clusters import ORDERS
 from tests.support.runs import run_once
 
-RACE = scenario("race-with-failover")
+RACE = unsafe("race-with-failover")
 
 
 def parsed(result: object) -> html.HtmlElement:

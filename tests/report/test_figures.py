@@ -31,7 +31,7 @@ from failsim.report.colors import COLOURS  # noqa: E402
 from failsim.report.figures import Region  # noqa: E402
 from failsim.report.missing_matplotlib import MATPLOTLIB_MISSING  # noqa: E402
 from failsim.report.timeline import timeline  # noqa: E402
-from tests.library import NAMES, ROOT, scenario, verdict_of  # noqa: E402
+from tests.library import NAMES, ROOT, UNSAFE, scenario, unsafe, verdict_of  # noqa: E402
 from tests.report import hostile  # noqa: E402
 
 IMAGES = Path(__file__).parent / "images"
@@ -191,7 +191,7 @@ def test_run_can_be_plotted(monkeypatch: pytest.MonkeyPatch) -> None:
     plt.close("all")
 
 
-RACE = scenario("race-with-failover")
+RACE = unsafe("race-with-failover")
 
 
 @pytest.mark.slow
@@ -257,7 +257,7 @@ def test_adjacent_regions_merge_within_a_row() -> None:
 
 
 def test_map_of_several_writes_shows_the_one_whose_time_varies_or_the_chosen_one() -> None:
-    text = (ROOT / "scenarios" / "race-with-failover.yaml").read_text(encoding="utf-8")
+    text = (UNSAFE / "race-with-failover.yaml").read_text(encoding="utf-8")
     jobs = "  - at: 50s\n    do: reg add HKLM\\SOFTWARE\\Contoso\\Spooler /v Jobs /t REG_DWORD /d 7 /f\n    as: jobs\n"
     drawing = failsim.loss_map(failsim.loads(text.replace("until:", f"{jobs}until:")), "edit")
     assert [label.get_text() for label in drawing.plot(axes()).get_yticklabels()] == ["Spooler on NODE1", "Port = 8080"]

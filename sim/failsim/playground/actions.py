@@ -114,9 +114,14 @@ def build_document(steps: Steps, until: int, *more_steps: JsonObject) -> JsonObj
         "cluster": {
             "release": 2022,
             "nodes": list(NODES),
-            **({"quorum": quorums[0]} if quorums else {}),
+            "quorum": quorums[0] if quorums else {"model": "NodeAndDiskMajority"},
             "groups": {ROLE: {"resources": {RESOURCE: resource}}},
-            "timing": {"quarantine_threshold": 100},  # students pull the plug more than three times an hour
+            "timing": {
+                "resource_online": "1s",
+                "resource_offline": "1s",
+                "node_boot": "1min",
+                "quarantine_threshold": 100,  # students pull the plug more than three times an hour
+            },
         },
         "registry": {"all": {rf"HKLM\{KEY}": {VALUE_NAME: 80}}},
         **({"steps": all_steps} if all_steps else {}),

@@ -23,6 +23,7 @@ from failsim.playground.actions import (
     list_buttons,
     read_power_command,
 )
+from failsim.playground.download import write_crash_test, write_session
 from failsim.playground.frames import to_frames
 from failsim.playground.goals import judge_goal
 from failsim.playground.level import Level
@@ -32,7 +33,6 @@ from failsim.playground.votes import add_wait
 from failsim.scenario.loader import of_document
 from failsim.scenario.model import Do
 from failsim.simulated.run import start_run
-from failsim.syntax import yaml_writer
 from failsim.syntax.yaml_document import ScenarioError, to_yaml_node
 
 MAX_EVENTS = 5_000
@@ -109,6 +109,7 @@ def play(level: Level, actions: tuple[Action, ...], progress: ReportProgress) ->
     student_frames = _frames_after(all_frames, start.now)
     goal = judge_goal(level, student_frames, session.steps, session.now, progress)
     is_answered = level.prediction is not None and any(map(level.prediction.reveal.matches, student_frames))
+    crash_test = goal and goal.document
     return PlayResponse(
         frames=shown,
         buttons=list_buttons(level, last, paused=session.paused),
@@ -116,7 +117,9 @@ def play(level: Level, actions: tuple[Action, ...], progress: ReportProgress) ->
         can_type="command" in level.buttons,
         revealed=is_answered or (goal is not None and goal.met),
         goal=goal,
-        scenario=_write_scenario((goal and goal.document) or build_document(session.steps, session.now)),
+        scenario=write_crash_test(crash_test)
+        if crash_test
+        else write_session(build_document(session.steps, session.now)),
         note=NOTE,
     )
 
@@ -129,16 +132,6 @@ def _apply_preset(level: Level) -> _Session:
         if session.refusal:
             raise RunError(f"Correct action {number} of 'preset'. {session.refusal}")
     return session
-
-
-def _write_scenario(document: JsonObject) -> str:
-    """Label the edits and expect the last to be kept, so that `failsim check` reports what the student saw."""
-    edits = [step for step in document.get("steps", ()) if "Set-ItemProperty" in step.get("do", "")]
-    for number, step in enumerate(edits, 1):
-        step["as"] = f"edit-{number}"
-    if edits:
-        document.setdefault("expect", {"writes": {edits[-1]["as"]: "kept"}})
-    return yaml_writer.write(document)
 
 
 def _frames_after(frames: tuple[Frame, ...], time: int) -> tuple[Frame, ...]:

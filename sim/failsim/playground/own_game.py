@@ -93,7 +93,7 @@ class OwnGame:
             about = f"Recorded by 'failsim play'. Keep this file in the same folder as {self.path.name}."
             if "check_timings" in test:
                 about += (
-                    " This game has too many timings for a quick search, so 'failsim report --check' tries only one,"
+                    " This game has too many timings for a quick search, so failsim tries only one,"
                     " with the longest durations. To search them all, remove 'check_timings'."
                 )
             document = {"scenario": title, "about": about} | self._reference | test

@@ -10,7 +10,7 @@ import pytest
 import failsim
 from failsim.cli import main
 from failsim.report.page import comparison
-from tests.library import ROOT
+from tests.library import ROOT, UNSAFE
 from tests.support.runs import run_once
 
 EDIT = str(ROOT / "scenarios" / "offline-edit.yaml")
@@ -64,7 +64,7 @@ def test_one_run_is_not_compared(capsys: pytest.CaptureFixture[str], tmp_path: P
 @pytest.mark.slow
 def test_a_sweep_has_a_page(capsys: pytest.CaptureFixture[str], tmp_path: Path) -> None:
     file = tmp_path / "x.html"
-    sweep = str(ROOT / "scenarios" / "maintenance-window.yaml")
+    sweep = str(UNSAFE / "maintenance-window.yaml")
     status, _, err = called(capsys, "sweep", sweep, "--seeds", "8", "--jobs", "1", "--page", str(file))
     assert (status in (0, 1), err) == (True, f"Wrote {file}\n")
     assert '"unit":"seed"' in file.read_text(encoding="ascii")
@@ -75,7 +75,7 @@ def test_a_sweep_has_a_page(capsys: pytest.CaptureFixture[str], tmp_path: Path) 
 def test_a_check_has_a_page_with_its_map(capsys: pytest.CaptureFixture[str], tmp_path: Path) -> None:
     """The output and exit code are those of the check, whose document includes the map's."""
     file = tmp_path / "x.html"
-    race = str(ROOT / "scenarios" / "race-with-failover.yaml")
+    race = str(UNSAFE / "race-with-failover.yaml")
     both = ("--map", "edit", "--map", "step/2", "--page", str(file))
     status, out, err = called(capsys, "check", race, "--jobs", "1", *both)
     assert (status, err) == (1, f"Wrote {file}\n")

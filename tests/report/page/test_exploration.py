@@ -15,7 +15,7 @@ from failsim.explore.sweep import sweep
 from failsim.history.fates import Fate
 from failsim.report.page import exploration
 from failsim.report.page.exploration import build_exploration_data
-from tests.library import scenario
+from tests.library import scenario, unsafe
 from tests.report.page.axe import assert_accessible
 from tests.report.page.conftest import Opened
 from tests.support.runs import run_once
@@ -78,9 +78,9 @@ def slider(there: Page, window: str) -> Locator:
 
 
 def swept() -> str:
-    result = sweep(scenario(SWEPT), seeds=20, jobs=1).to_json()
+    result = sweep(unsafe(SWEPT), seeds=20, jobs=1).to_json()
     shares = [share for each in result["writes"].values() for share in each["fates"].values()]
-    runs = {share["replay"]: run_once(scenario(SWEPT), seed=share["first_seed"]) for share in shares}
+    runs = {share["replay"]: run_once(unsafe(SWEPT), seed=share["first_seed"]) for share in shares}
     return exploration(result, runs, loss_map=MAP)
 
 
@@ -156,7 +156,7 @@ def test_the_counterexample_opens(opened: Opened) -> None:
 @pytest.mark.long
 def test_map_shows_the_fate_at_every_instant(opened: Opened) -> None:
     """To the microsecond what the map itself says: at corners, beside edges, and in between."""
-    drawing = failsim.loss_map(scenario("race-with-failover"), "edit", "step/2")
+    drawing = failsim.loss_map(unsafe("race-with-failover"), "edit", "step/2")
     document = drawing.to_json()
     there = opened(exploration(checked(), {}, loss_map=document))
     sliders = there.locator(".sliders input")

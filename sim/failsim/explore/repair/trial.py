@@ -84,8 +84,10 @@ class Trial:
 
     @property
     def more_unmet(self) -> bool:
-        """Whether more of the expectations in steps fail."""
-        return len(self.verdict.monitor.unmet) > len(self.original.monitor.unmet)
+        """Whether more of the expectations in steps fail. A step with `fails: true` may succeed after a fix."""
+        runs = self.verdict, self.original
+        now, before = (sum(bool(mismatch.subject) for _, mismatch in run.monitor.unmet) for run in runs)
+        return now > before
 
     @cached_property
     def lost(self) -> frozenset[Place]:

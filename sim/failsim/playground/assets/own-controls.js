@@ -150,7 +150,7 @@ const ownControls = (() => {
     if (error) return [error, "refused"];
     playShare.download(file, scenario);
     if (problem) return [`${file} does not pass yet: ${problem}`, "refused"];
-    return [`Put ${file} in the same folder as your cluster, and test it with: failsim run --strict "${file}"`, "note"];
+    return [`Put ${file} in the same folder as your cluster, and test it with: failsim run "${file}"`, "note"];
   }
 
   function explainError({ text = "" }, error) {
