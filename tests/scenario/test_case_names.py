@@ -3,6 +3,7 @@
 import pytest
 
 import failsim
+from tests.support.input_errors import list_errors
 from tests.support.runs import run_once
 
 CLUSTER = "cluster: {release: 2022, nodes: [A, B], groups: {App: {resources: {Svc: {type: Generic Service}}}}}"
@@ -13,20 +14,20 @@ CLUSTER = "cluster: {release: 2022, nodes: [A, B], groups: {App: {resources: {Sv
     [
         ("ownr/App: B", "did you mean 'owner/'?"),
         ("failovr: B", "did you mean 'failover'?"),
-        ("zzz: B", "remove it."),
-        ("condition/$x/1: 'ture'", "write 'true' or 'false'."),
-        ("list/$x/1: three", "write 'none', 'one' or 'two'."),
-        ("initial/App is Offline/1: 'true'", "write 'succeeds' or 'fails'."),
-        ("others: al", "write 'all'."),
+        ("zzz: B", "remove it"),
+        ("condition/$x/1: 'ture'", "write 'true' or 'false'"),
+        ("list/$x/1: three", "write 'none', 'one' or 'two'"),
+        ("initial/App is Offline/1: 'true'", "write 'succeeds' or 'fails'"),
+        ("others: al", "write 'all'"),
         ("owner/App: B", None),
         ("condition/$x/1: 'false'", None),
         ("others: all", None),
     ],
 )
-def test_an_unknown_name_is_a_warning(tmp_path, entry, hint):
+def test_an_unknown_name_is_an_error(tmp_path, entry, hint):
     path = tmp_path / "case.yaml"
     path.write_text(f"{CLUSTER}\ncases:\n  {entry}\n", encoding="utf-8")
-    hints = [note.text.rpartition("; ")[2] for note in failsim.load(path).notes if note.key == "cases"]
+    hints = [error.rpartition("; ")[2] for error in list_errors(failsim.load, path)]
     assert hints == ([hint] if hint else [])
 
 

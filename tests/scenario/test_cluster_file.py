@@ -8,6 +8,7 @@ import failsim
 from failsim.api import as_scenario
 from failsim.files.overwrite_guard import OverwriteError, check_output, protecting
 from failsim.registry import KeyPath, Value
+from tests.support.input_errors import list_errors
 from tests.support.runs import run_once
 
 COLLECTED = Path(__file__).parents[2] / "scenarios" / "made-up-cluster"
@@ -252,13 +253,13 @@ def test_an_override_of_votes_is_the_same_for_keys_and_properties(setting):
 @pytest.mark.parametrize(
     ("settings", "warning"),
     [
-        ("node_properties: {N1: {NodeWeight: 0}}\n  quorum: {without_vote: []}", "N1 has no vote either"),
+        ("node_properties: {N1: {NodeWeight: 0}}\n  quorum: {without_vote: []}", "'without_vote' omits N1"),
         ("node_properties: {N1: {NodeWeight: 0}}\n  quorum: {without_vote: [N1]}", None),
-        ("properties: {LowerQuorumPriorityNodeId: 0}\n  quorum: {lower_priority: N1}", "'lower_priority' applies"),
+        ("properties: {LowerQuorumPriorityNodeId: 0}\n  quorum: {lower_priority: N1}", "'lower_priority' names a node"),
     ],
 )
-def test_a_property_that_contradicts_the_quorum_section_gets_a_warning(settings, warning):
-    assert [warning in text for text in list_warnings(failsim.loads(VOTES % settings))] == [True] * bool(warning)
+def test_a_property_that_contradicts_the_quorum_section_is_an_error(settings, warning):
+    assert [warning in text for text in list_errors(failsim.loads, VOTES % settings)] == [True] * bool(warning)
 
 
 def test_a_stated_node_id_takes_precedence_over_a_position():
@@ -301,9 +302,9 @@ def test_storage_that_held_only_the_witness_remains():
         (SHARE_WITNESS, r"quorum: {witness: '\\fs\w', dynamic: false}", []),
     ],
 )
-def test_another_witness_that_inherits_a_place_gets_a_warning(old, settings, places):
-    warnings = list_warnings(override(settings, PLACED % (old, ", witness", ", witness")))
-    assert [text.split("'")[1] for text in warnings] == places
+def test_another_witness_that_inherits_a_place_is_an_error(old, settings, places):
+    warnings = list_errors(override, settings, PLACED % (old, ", witness", ", witness"))
+    assert [text.split("'")[2] for text in warnings] == places
 
 
 def test_another_disk_witness_takes_the_place_of_the_first():
@@ -322,8 +323,8 @@ def test_another_disk_witness_takes_the_place_of_the_first():
         (r"witness: '\\DISKSTATION\W'", 0),
     ],
 )
-def test_a_disk_that_does_not_change_the_kind_of_witness_gets_a_warning(old, settings, count):
-    warnings = list_warnings(override(f"quorum: {{{settings}}}", PLACED % (old, "", "")))
+def test_a_disk_that_does_not_change_the_kind_of_witness_is_an_error(old, settings, count):
+    warnings = list_errors(override, f"quorum: {{{settings}}}", PLACED % (old, "", ""))
     assert sum("for a disk witness" in text for text in warnings) == count
 
 
@@ -331,8 +332,8 @@ def test_a_disk_that_does_not_change_the_kind_of_witness_gets_a_warning(old, set
 @pytest.mark.parametrize(
     ("settings", "count"), [("witness: null", 1), ("witness: none", 0), ("witness: null, model: NodeMajority", 0)]
 )
-def test_null_that_does_not_remove_the_witness_gets_a_warning(old, settings, count):
-    warnings = list_warnings(override(f"quorum: {{{settings}}}", PLACED % (old, "", "")))
+def test_null_that_does_not_remove_the_witness_is_an_error(old, settings, count):
+    warnings = list_errors(override, f"quorum: {{{settings}}}", PLACED % (old, "", ""))
     assert sum("write 'witness: none'" in text for text in warnings) == count
 
 

@@ -3,6 +3,7 @@
 import pytest
 
 import failsim
+from tests.support.input_errors import list_errors
 from tests.support.runs import run_once
 
 MIXED = {"West": "synchronous", "Far": "asynchronous"}
@@ -68,10 +69,10 @@ def test_each_copy_needs_a_mode():
         run_once(build(lose("East"), replication={"West": "synchronous"}))
 
 
-def test_a_synchronous_copy_in_a_site_without_votes_gets_a_warning():
+def test_a_synchronous_copy_in_a_site_without_votes_is_an_error():
     def warns(replication):
         document = build(lose("East"), replication=replication, node_properties={"F": {"NodeWeight": 0}})
-        return any("give each copy its mode" in note.text for note in run_once(document).all_warnings)
+        return any("give each copy its mode" in error for error in list_errors(run_once, document))
 
     assert (warns("synchronous"), warns(MIXED), warns(dict.fromkeys(MIXED, "synchronous"))) == (True, False, False)
 
@@ -85,6 +86,6 @@ def test_another_role_in_the_far_site_does_not_make_a_stale_copy_current():
     assert (roles["App"].online, roles["Other"].online, len(roles["Other"].outages)) == (False, True, 1)
 
 
-def test_the_warning_proposes_asynchronous_replication_for_the_site_without_votes():
+def test_the_error_proposes_asynchronous_replication_for_the_site_without_votes():
     document = build(lose("East"), replication="synchronous", node_properties={"W": {"NodeWeight": 0}})
-    assert any("{West: asynchronous, Far: synchronous}" in note.text for note in run_once(document).all_warnings)
+    assert any("{West: asynchronous, Far: synchronous}" in error for error in list_errors(run_once, document))

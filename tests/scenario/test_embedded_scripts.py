@@ -29,16 +29,19 @@ def embed(*lines, expect=None, **more):
         (["net stop Orders", EDIT, "net start Orders"], False),
         ([EDIT, r"$acl = Get-Acl D:\Data", r"Set-Acl D:\Data $acl"], True),
         ([f"if (1 -eq 2) {{ {EDIT} }}"], None),
-        ([EDIT, "throw 'always'"], None),
-        (
-            [f"if (1 -eq 2) {{ {EDIT}1 }} else {{ {EDIT} }}", "Stop-ClusterGroup Orders; Start-ClusterGroup Orders"],
-            True,
-        ),
+        ([EDIT, "throw 'always'"], False),
     ],
 )
 @pytest.mark.parametrize("cases", [{}, {"cases": "all"}], ids=["plain", "cases"])
 def test_the_result_does_not_depend_on_the_setting(lines, passed, cases):
     assert failsim.check(embed(*lines, **cases)).passed is passed
+
+
+@pytest.mark.parametrize(("settings", "passed"), [({}, None), ({"cases": "all"}, True)], ids=["plain", "cases"])
+def test_only_a_search_of_all_cases_shows_that_a_branch_is_dead(settings, passed):
+    lines = f"if (1 -eq 2) {{ {EDIT}1 }} else {{ {EDIT} }}", "Stop-ClusterGroup Orders; Start-ClusterGroup Orders"
+    scenario = embed(*lines, **settings)
+    assert failsim.check(scenario).passed is failsim.run(scenario).passed is passed
 
 
 @pytest.mark.parametrize(

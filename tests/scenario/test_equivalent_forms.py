@@ -6,6 +6,7 @@ from itertools import permutations, product
 import pytest
 
 from failsim.scenario.loader import load, load_variants, loads
+from tests.support.input_errors import list_errors
 from tests.support.runs import run_once
 
 KEY = r"HKLM\SOFTWARE\App"
@@ -42,7 +43,7 @@ def test_a_main_resource_never_loses_its_only_disk_silently(kind):
         assert scenario.cluster.resources["Main"].depends_on == ("Data",)
         assert not list_warnings(scenario)
     for user in "Network File System", "Distributed Transaction Coordinator":
-        assert any("'Main' has no disk" in warning for warning in list_warnings(with_disk_user(kind, user)))
+        assert any("'Main' has no disk" in warning for warning in list_errors(with_disk_user, kind, user))
 
 
 def test_the_order_of_registry_keys_does_not_matter():
@@ -89,5 +90,4 @@ def test_an_overridden_code_page_applies_to_the_registry_files_of_the_scenario(t
 def test_an_override_never_discards_a_setting_of_the_matrix_silently(tmp_path, override, discards):
     save(tmp_path / "cluster.yaml", text(matrix={"quorum": [{"model": "NodeMajority"}, {"model": "CloudWitness"}]}))
     scenario_file = save(tmp_path / "scenario.yaml", text(cluster={"file": "cluster.yaml", "quorum": override}))
-    (scenario,) = load_variants(scenario_file)
-    assert any("discards model" in warning for warning in list_warnings(scenario)) is discards
+    assert any("discards model" in error for error in list_errors(load_variants, scenario_file)) is discards

@@ -5,6 +5,7 @@ import pytest
 import failsim
 from failsim.design.candidates import list_candidates
 from failsim.design.model import Design
+from tests.support.input_errors import list_errors
 from tests.support.runs import run_once
 from tests.support.yaml_data import parse_to_data
 
@@ -28,7 +29,7 @@ def sql_role(resources):
         (sql_role("X: {type: Network Name, depends_on: [Y]}, Y: {type: IP Address}"), ["X"]),
         (sql_role("X: {type: Network Name, parameters: {Name: VS}}"), []),
         (sql_role("Cluster Disk 1: {type: Physical Disk}"), []),
-        (sql_role("X: {type: Physical Disk}, SQL Server: {depends_on: [X]}"), []),
+        (sql_role("X: {type: Physical Disk}, SQL Server: {depends_on: [X, SQL Network Name (VS)]}"), []),
         (f"roles: {{R: {{service: S, resources: {{X: {SERVICE}}}}}}}", ["X"]),
         ("roles: {R: {service: S, resources: {X: {parameters: {ServiceName: S}}}}}", []),
     ],
@@ -41,17 +42,20 @@ def test_a_replacement_by_type_alone_is_an_assumption(cluster, guessed):
 @pytest.mark.parametrize(
     ("cluster", "ending"),
     [
-        (f"roles: {{R: {{service: S, resources: {{X: {SERVICE}, Y: {SERVICE}}}}}}}", "under 'parameters'."),
-        (f"{SQL}, roles: {{SQL Server: {{owner: B}}}}", "'sql_server' generates R."),
-        (f"{SQL}, roles: {{R: {{owner: B}}}}", "set only one."),
-        (sql_role("SQL Server: {depends_on: [Cluster Disk 1]}"), "if that is intended."),
-        ("roles: {R: {service: S, disks: [D], resources: {S: {depends_on: ''}}}}", "if that is intended."),
-        ("roles: {R: {type: Virtual Machin}}", "'Virtual Machine'?"),
+        (f"roles: {{R: {{service: S, resources: {{X: {SERVICE}, Y: {SERVICE}}}}}}}", "under 'parameters'"),
+        (f"{SQL}, roles: {{SQL Server: {{owner: B}}}}", "'sql_server' generates R"),
+        (f"{SQL}, roles: {{R: {{owner: B}}}}", "set only one"),
+        (sql_role("SQL Server: {depends_on: [Cluster Disk 1]}"), "if that is intended"),
+        ("roles: {R: {service: S, disks: [D], resources: {S: {depends_on: ''}}}}", "if that is intended"),
+        (
+            "roles: {R: {type: Virtual Machin}}",
+            "'Virtual Machine'? If it is exact, add 'accept_warnings: [ambiguous-input]'",
+        ),
     ],
 )
-def test_warnings(cluster, ending):
-    (warning,) = (note.text for note in load(cluster).notes if note.is_warning)
-    assert warning.endswith(ending)
+def test_unclear_input(cluster, ending):
+    (error,) = list_errors(load, cluster)
+    assert error.endswith(ending)
 
 
 @pytest.mark.parametrize(

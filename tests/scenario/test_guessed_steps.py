@@ -6,7 +6,7 @@ from jsonschema import Draft202012Validator
 from failsim.scenario.editor_schema import schema
 from failsim.scenario.loader import load_dictionary, loads
 from failsim.syntax.yaml_document import ScenarioError
-from tests.support.runs import run_once
+from tests.support.input_errors import list_errors
 
 CLUSTER = "cluster: {release: 2022, nodes: [A, B], roles: {Shop: {service: Till}}}\n"
 STOP = "Stop-ClusterGroup Shop"
@@ -40,8 +40,8 @@ def test_the_quoted_form_of_a_command_with_a_colon_loads():
 
 
 def test_move_is_not_silently_taken_for_the_command_of_cmd():
-    (warning,) = run_once(loads(f"{CLUSTER}steps: [move Shop]")).all_warnings
-    assert "'move' only moves files; to move a role, use Move-ClusterGroup" in warning.text
+    errors = list_errors(loads, f"{CLUSTER}steps: [move Shop]")
+    assert errors == ["'move' only moves files; to move a role, use Move-ClusterGroup"]
 
 
 @pytest.mark.parametrize(

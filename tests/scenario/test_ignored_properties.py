@@ -67,7 +67,7 @@ def test_defaults_descriptions_and_simulated_properties_are_not_named():
     ],
 )
 def test_keeping_the_cluster_service_from_starting_is_inconclusive(value, passed):
-    assert {result.passed for result in results(step(do=f"reg add {value} /t REG_DWORD /f"))} == {passed}
+    assert {result.meets_expectations for result in results(step(do=f"reg add {value} /t REG_DWORD /f"))} == {passed}
 
 
 @pytest.mark.parametrize(

@@ -4,6 +4,7 @@ import pytest
 
 import failsim
 from failsim.stored.inputs import IS_TOKEN
+from tests.support.input_errors import list_errors
 from tests.support.runs import run_once
 from tests.support.two_role_checks import CLUSTER, EDIT, UNDO
 
@@ -27,16 +28,16 @@ def test_powershell_expands_the_arguments_of_a_remote_program(argument, name):
 @pytest.mark.parametrize(
     ("lines", "warning"),
     [
-        ([f"set X=1& {ADD} A", f"{ADD} B /d %X%"], "'%X%' is used as written"),
-        (f"Invoke-Command A {{ {ADD} B /d $env:X }}", "'$env:X' is used as written"),
-        (f"{ADD} B /d $port", "'$port' is used as written"),
-        (f"{EDIT} -ErrorAction Stop; {UNDO}", "the error action 'Stop' is ignored"),
-        (["$ErrorActionPreference = 'Stop'", EDIT, UNDO], "the error action 'Stop' is ignored"),
+        ([f"set X=1& {ADD} A", f"{ADD} B /d %X%"], "'%X%' can be a variable"),
+        (f"Invoke-Command A {{ {ADD} B /d $env:X }}", "'$env:X' can be a variable"),
+        (f"{ADD} B /d $port", "'$port' can be a variable"),
+        (f"{EDIT} -ErrorAction Stop; {UNDO}", "the error action 'Stop' does not stop"),
+        (["$ErrorActionPreference = 'Stop'", EDIT, UNDO], "the error action 'Stop' does not stop"),
         (f'Invoke-Command A {{ {ADD} B /d "" }}', "Windows PowerShell 5.1 drops it"),
     ],
 )
-def test_a_difference_from_the_shell_gets_a_warning(lines, warning):
-    (problem,) = list_warnings(lines)
+def test_a_difference_from_the_shell_is_an_error(lines, warning):
+    (problem,) = list_errors(load, lines)
     assert warning in problem
 
 

@@ -3,6 +3,7 @@
 import pytest
 
 import failsim
+from tests.support.input_errors import list_errors
 from tests.support.runs import run_once
 
 SITES = "sites: {East: [A], West: [B], North: [C]}"
@@ -37,11 +38,11 @@ def list_placements(scenario):
 
 
 @pytest.mark.parametrize(("listed", "count"), [("A", 0), ("Ab", 1), ("ABC", 0)])
-def test_a_node_that_replicas_omits_gets_a_warning(listed, count):
+def test_a_node_that_replicas_omits_is_an_error(listed, count):
     replicas = ", ".join(f"{node}: {{failover: automatic}}" for node in listed)
     for _ in range(2):  # the parsed document is shared between loads
-        scenario = load(f"sql_server: {{version: 2022, availability_group: AG, replicas: {{{replicas}}}}}")
-        assert ["omits C," in text for text in list_warnings(scenario)] == [True] * count
+        errors = list_errors(load, f"sql_server: {{version: 2022, availability_group: AG, replicas: {{{replicas}}}}}")
+        assert ["omits C," in text for text in errors] == [True] * count
 
 
 @pytest.mark.parametrize(
@@ -106,9 +107,9 @@ def test_an_entry_named_like_a_generated_type_is_that_resource(role, name, kind)
     assert not list_warnings(scenario)
 
 
-def test_another_untyped_entry_of_a_short_role_gets_a_warning():
+def test_another_untyped_entry_of_a_short_role_is_an_error():
     resources = "resources: {Spool: , Agent: {parameters: {ServiceName: Agent}}}"
-    (warning,) = list_warnings(load(f"roles: {{R: {{type: Print Spooler, {resources}}}}}"))
+    (warning,) = list_errors(load, f"roles: {{R: {{type: Print Spooler, {resources}}}}}")
     assert "'Spool'" in warning
     assert "Print Spooler (R)" in warning
     assert not list_warnings(load(f"roles: {{R: {{{resources}}}}}"))

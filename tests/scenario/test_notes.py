@@ -80,7 +80,8 @@ def scenario(cluster: str, key: str = "") -> dict[str, Any]:
         found |= {"nodes": list("ABCDE"), "quorum": {"witness": "Disk 9"}}
     # An idle step keeps the step numbers the same.
     faults = [{"at": "5s", **FAULTS.get(key, {"fault": "heal"})}]
-    return {"cluster": found, "registry": {"all": {KEY: {"Port": 80}}}, "steps": faults + STEPS, "until": "900s"}
+    sections = {"registry": {"all": {KEY: {"Port": 80}}}, "steps": faults + STEPS, "until": "900s"}
+    return {"cluster": found, "scenario": "Failure of A", **sections}  # in an export, an ignored fault is no error
 
 
 def happenings(document: dict[str, Any]) -> list[object]:
@@ -137,6 +138,7 @@ cluster:
   timing: {witness_check: 1s}
 steps:
   - {at: 5s, fault: share-offline}
+scenario: Failure of the witness  # in an export, an ignored fault is no error
 """
 
 

@@ -12,6 +12,7 @@ from failsim.declarations.resource_types import ResourceType, find_type_name
 from failsim.declarations.settings import SETTINGS, ObjectKind
 from failsim.scenario.property_spelling import KEYS, SIMULATED
 from failsim.syntax.dependency_expression import parse_dependency_expression
+from tests.support.input_errors import list_errors
 from tests.support.runs import run_once
 
 CRASH = "{fault: crash, node: A}"
@@ -184,13 +185,11 @@ def test_a_mistake_is_still_an_error(given, problem):
         ({"resource": "type: Physcial Disk"}, "did you mean 'Physical Disk'?"),
         ({"resource": "parameters: {ServiceNam: x}"}, "did you mean 'ServiceName'?"),
         ({"resource": "timing: {resource_online: 90.000 ms}"}, "remove the point"),
-        ({"resource": r"needs: {HKLM\A: {Port: null, Debug}}"}, "'Debug' is read as 'must not exist'"),
+        ({"resource": r"needs: {HKLM\A: {Port: null, Debug}}"}, "'Debug' has no value"),
     ],
 )
-def test_doubtful_input_runs_with_a_warning(given, warning):
-    scenario = load(**given, steps="{fault: witness-offline, for: 2s}, {at: 5s, fault: crash, node: A}")
-    assert [warning in text for text in list_warnings(scenario)] == [True]
-    assert run_once(scenario).passed
+def test_doubtful_input_is_an_error(given, warning):
+    assert [warning in text for text in list_errors(load, **given)] == [True]
 
 
 # --- an assumption is shown where it can matter -------------------------------------------------------------------

@@ -26,7 +26,7 @@ def scenario(*steps: Step, owner: str = "A", replicas: object = MODES, **more: o
     server = {"version": 2022, "availability_group": "Pay", "automatic_failover": True, "owner": owner}
     cluster = {"release": 2022, "nodes": list("ABCD"), "quorum": {"model": "CloudWitness", "witness": "store"}}
     return {
-        "cluster": {**cluster, "sql_server": {**server, "replicas": replicas}, **more},
+        "cluster": {**cluster, "sql_server": {**server, "replicas": {"A": {}, "B": {}, **replicas}}, **more},
         "steps": [{"at": f"{5 * number}min", **step} for number, step in enumerate(steps, 1)],
         "expect": {"roles": {"Pay": {"online": True}}},
     }
@@ -71,7 +71,7 @@ def test_the_weaker_of_two_replicas_modes_counts(owner: str, kinds: str) -> None
 @pytest.mark.long
 @pytest.mark.slow
 def test_the_notes_explain_a_rejection_and_warn_in_a_search() -> None:
-    assert [note.code for note in run(sql("D", PLANNED)).scenario_notes] == ["ambiguous-input", "rejected-failover"]
+    assert [note.code for note in run(sql("D", PLANNED)).scenario_notes] == ["rejected-failover"]
     assert "possible-data-loss" in str(failsim.check(scenario(sql("D", FORCED))).to_json())
 
 

@@ -5,6 +5,7 @@ import json
 import pytest
 
 import failsim
+from tests.support.input_errors import list_errors
 from tests.support.runs import run_once
 
 
@@ -42,6 +43,6 @@ def test_the_spelling_of_a_mode_does_not_matter(name, mode, survives, spell):
     ("name", "mode"),
     [("AvailabilityMode.SQL2", 0), ("AvailabilityMode.SQL2", "Manual"), ("AvailabilityMode.SQL3", "Asynchronous")],
 )
-def test_a_mode_that_has_no_effect_gets_a_warning(name, mode):
-    _, [warning] = fail_over({name: mode})
-    assert f"'{name}' is ignored" in warning
+def test_a_mode_that_has_no_effect_is_an_error(name, mode):
+    [error] = list_errors(fail_over, {name: mode})
+    assert error.startswith(f"'{name}' has an ")

@@ -7,6 +7,7 @@ from hypothesis import given
 from hypothesis import strategies as st
 
 from failsim import ScenarioError, loads
+from tests.support.input_errors import list_errors
 from tests.support.runs import run_once
 
 
@@ -87,7 +88,7 @@ def test_short_and_long_forms_give_the_same_plan(roles):
         ("D: {type: DHCP Service}, E: {type: DHCP Service}", {"DHCP Server": (), "DHCP Server (E)": ()}),
         ("X: {type: Litware Archive, disks: [D]}", {"D": (), "Litware Archive (X)": ("D",)}),
         ("X: {service: X, address: '::5'}", {"IP Address ::5": (), "X": ("IP Address ::5",), "X (X)": ("X",)}),
-        ("X: {service: S, resources: {Helper: }}", {"S": (), "Helper": ()}),
+        ("X: {service: S, resources: {Helper: {parameters: {ServiceName: H}}}}", {"S": (), "Helper": ()}),
         ("X: {service: S, disks: [D], resources: {Own: {parameters: {ServiceName: s}}}}", {"D": (), "Own": ("D",)}),
         (
             "X: {type: File Server, address: 10.0.0.5, resources: {N: {type: Network Name}, F: {type: File Server}}}",
@@ -162,9 +163,7 @@ def test_a_role_fails_over_to_the_address_of_the_other_subnet():
 
 
 @pytest.mark.parametrize(("timer", "count"), [("resource_online", 1), ("resource_offline", 0)])
-def test_a_time_that_the_main_resource_overrides_gets_a_warning(timer, count):
+def test_a_time_that_the_main_resource_overrides_is_an_error(timer, count):
     resources = f"{{S: {{timing: {{{timer}: 5s}}}}}}"
-    scenario = load(f"P: {{service: S, timing: {{resource_online: 5min}}, resources: {resources}}}")
-    assert (
-        sum("the 'resource_online' of 'S' overrides that of its role" in note.text for note in scenario.notes) == count
-    )
+    errors = list_errors(load, f"P: {{service: S, timing: {{resource_online: 5min}}, resources: {resources}}}")
+    assert errors == ["both 'S' and its role set 'resource_online'; set it only under 'resources'"] * count

@@ -9,6 +9,7 @@ from failsim.scenario.loader import loads, loads_variants
 from failsim.scenario.spelling import parse_scenario_text
 from failsim.scenario.times import parse_time
 from failsim.syntax.yaml_document import ScenarioError
+from tests.support.input_errors import list_errors
 from tests.support.runs import run_once
 from tests.support.yaml_data import parse_to_data
 
@@ -188,8 +189,9 @@ def test_a_dependency_needs_no_brackets():
 
 def test_a_matrix_of_properties_says_that_it_replaces_one_that_stands_beside_them():
     text = "cluster: {release: 2022, nodes: [A], same_subnet_threshold: 100}\n"
-    (variant,) = loads_variants(text + "matrix: {properties: [{QuarantineThreshold: 2}]}", "a.yaml", None, None)
-    assert "discards SameSubnetThreshold" in str(variant.notes)
+    text += "matrix: {properties: [{QuarantineThreshold: 2}]}"
+    (error,) = list_errors(loads_variants, text, "a.yaml", None, None)
+    assert "discards SameSubnetThreshold" in error
 
 
 @pytest.mark.parametrize(

@@ -19,5 +19,5 @@ def test_a_slow_start_is_tried_unless_the_time_is_stated(limit, timing, is_named
         "expect": {"roles": {ROLE: {"max_downtime": limit}}},
     }
     checked = failsim.check(document)
-    assert checked.passed
+    assert checked.passed is (None if is_named else True)
     assert any(note.code == "unmeasured-duration" for note in checked.all_warnings) is is_named

@@ -7,6 +7,7 @@ from failsim.cluster.properties import failback_window
 from failsim.scenario.cases import with_owner
 from failsim.scenario.loader import loads
 from failsim.scripts.runbook.owners import list_other_owners
+from tests.support.input_errors import list_errors
 from tests.support.runs import run_once
 
 KEY = r"HKLM\SOFTWARE\App"
@@ -74,9 +75,9 @@ def test_node_named_witness_is_in_its_site():
     assert not scenario.notes
 
 
-def test_failure_rate_without_effect_gets_a_warning():
-    scenario = load("failure_rates: [{fault: share-offline, mtbf: 1d, repair: 1h}]")
-    assert "fault: share-offline" in [note.key for note in scenario.notes]
+def test_failure_rate_without_effect_is_an_error():
+    (error,) = list_errors(load, "failure_rates: [{fault: share-offline, mtbf: 1d, repair: 1h}]")
+    assert error.startswith("'fault: share-offline' cannot occur while there is no file share witness")
 
 
 def test_single_repetition_needs_no_interval():

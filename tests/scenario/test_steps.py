@@ -183,7 +183,8 @@ def test_witness_offline_follows_the_witness(model, first, kind):
         ("{do: Stop-ClusterResource Pay}, {fault: fail, resource: Pay}", ["step 2"]),
         ("{do: Set-ClusterQuorum -NoWitness}, {fault: share-offline}", ["step 2"]),
         ("{fault: crash, node: N1}, {fault: reboot, node: N1}", ["step 2"]),
-        ("{fault: quorum-offline}", ["fault: quorum-offline"]),
+        ("{fault: hang, resource: Pay, node: N2}", ["step 1"]),
+        ("{fault: hang, resource: Pay, node: N2}, {fault: crash, node: N1}", []),
         ("{fault: hang, resource: Pay}, {fault: fail, resource: Pay}", []),
         (r"{fault: open-key, node: N1, key: 'HKLM\SOFTWARE\Pay'}", []),
         ("{fault: partition, between: [[N1], [N2]]}, {fault: heal}", []),
@@ -212,7 +213,7 @@ def test_refusals(text, problem):
 
 def test_a_search_covers_a_range_of_waits_before_an_ineffective_fault():
     steps = "steps: [{wait: {between: [1s, 5s]}}, {fault: boot, on: N1}]"
-    assert failsim.check(load(steps + "\nexpect: {quorum: kept}")).passed
+    assert failsim.check(load(steps + "\nexpect: {quorum: kept}")).meets_expectations
 
 
 def test_a_pass_says_that_a_command_failed():
@@ -260,7 +261,6 @@ def test_a_step_without_a_node_runs_on_the_first_member_even_if_it_needs_a_shell
     [
         "do: Get-ClusterGroup | Stop-ClusterGroup, on: N1",
         r"do: [Start-Sleep 5, 'reg add HKLM\SOFTWARE\Pay /v Port /d 81 /f']",
-        "do: [Start-Sleep 5, Restart-Computer -Force]",
         "do: [Start-Sleep 5, net start clussvc]",
         "script: Stop-ClusterGroup Orders",
     ],

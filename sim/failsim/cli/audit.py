@@ -37,7 +37,7 @@ from failsim.syntax.yaml_document import SCENARIO_SUFFIXES, escape_to_one_line
 @output_file("--page", kind=outputs.PAGE, help="Also write the result to FILE as a web page.")
 @click.option("--baseline", metavar="FILE", help="Report only the findings that are not in this baseline file.")
 @flag("--update-baseline", help="With --baseline: accept the current findings and write FILE.")
-@flag("--strict", help="Also fail for a current fault or a risk.")
+@flag("--strict", help="Also fail for a risk.")
 @accept
 @show
 @as_json
@@ -57,10 +57,10 @@ def audit(
     a folder of files that you gathered yourself: a saved HKLM\\Cluster key, cluster cmdlet output, and registry
     exports from each node.
 
-    Exit code 0 means no findings. Exit code 1 means that a change will be reverted, or that a checkpointed key is
-    missing. Exit code 3 means that the result is inconclusive (a node was not read, two exports of one node disagree,
-    or the review was skipped), or that all findings are of a kind that may be intentional: differs, unprotected,
-    shared or unsettled. Faults and risks change the exit code only with --strict.
+    Exit code 0 means no findings. Exit code 1 means that the cluster has a current fault, that a change will be
+    reverted, or that a checkpointed key is missing. Exit code 3 means that the result is inconclusive (a node was not
+    read, two exports of one node disagree, or the review was skipped), or that all findings are of a kind that may be
+    intentional: differs, unprotected, shared or unsettled. Risks change the exit code only with --strict.
     """
     from failsim.gate.audit import review_collected  # noqa: PLC0415 - `collector` does not need the simulator
 

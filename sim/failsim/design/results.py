@@ -237,6 +237,9 @@ class Survival(Frozen, dict=True):
     reasons: tuple[str, ...] = ()
     """One line for each requirement that is not met, or is inconclusive."""
 
+    def __bool__(self) -> bool:
+        return self.passed is True
+
     def __repr__(self) -> str:
         answers = ", ".join(f"{key} {answer}" for key, answer in self.summary.items())
         return make_repr(f"Survival of {PurePath(self.design.name).name}: {answers}")

@@ -39,7 +39,7 @@ from failsim.driver.handlers import database_disk, forced_quorum, membership, po
 from failsim.driver.handlers.starts_and_stops import end_blocked_processes
 from failsim.driver.interpreter import INTERPRETER
 from failsim.driver.lossy_heartbeats import PAUSE, skip_harmless_heartbeats
-from failsim.driver.quiescence import find_unnoticed_fault
+from failsim.driver.quiescence import find_unnoticed_fault, is_quiescent
 from failsim.driver.self_check import audit_run
 from failsim.driver.time_limit import TimeLimit
 from failsim.history import events
@@ -220,6 +220,8 @@ class ActiveRun:
         audit_run(world)
         doubt_expectations(world, self.scenario.expect)
         add_notes(world, *list_for_end(world))
+        if self.limit.until is not None and world.ledger.run_setup.ending is not Ending.UNJUDGED:
+            world.ledger.learn(is_recovering=not is_quiescent(world))
         for lost in forced_quorum.list_lost_images(world):
             world.recorder.emit(events.ImageDamaged, end, None, (), lost)
 

@@ -180,8 +180,9 @@ class _Search:
 
 
 def _get_assumptions(scenario: Scenario) -> set[object]:
-    """The checkpoints that are assumed or unknown. Removing an entry must not add to them."""
-    return {*scenario.assumed_checkpoints, *scenario.unknown_checkpoints}
+    """The checkpoints that are assumed or unknown, and the unclear lines. Removing an entry must not add to them."""
+    unclear = (each.problem for each in scenario.origin.warnings)
+    return {*scenario.assumed_checkpoints, *scenario.unknown_checkpoints, *unclear}
 
 
 def _get_release(result: RunResult) -> tuple[str, str]:

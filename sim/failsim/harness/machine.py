@@ -26,7 +26,7 @@ from failsim.harness.session import SimulationError
 from failsim.harness.simulation import Simulation
 from failsim.harness.storage.folders import SharedFolder
 from failsim.history.fates import LOSSES
-from failsim.history.notes import RISKY_SETTING
+from failsim.history.notes import INEFFECTIVE_FAULT, RISKY_SETTING, UNCHECKED_OUTAGE
 from failsim.judge.fates.application_writes import is_unavoidable_loss
 from failsim.results import Run
 from failsim.syntax.quoting import quote_powershell
@@ -107,6 +107,7 @@ class ClusterMachine(RuleBasedStateMachine):
             if seed != self.seeds[0]:
                 note(f"{type(self).__name__}.seeds = [{seed}]")
         self.sim = Simulation(self.cluster, seed, applications=self.applications, shared=self.shared)
+        self.sim._accept_warnings(UNCHECKED_OUTAGE, INEFFECTIVE_FAULT)  # its faults are random
         if self._is_example:
             cleanup(self.__close)  # after `teardown`, which subclasses override
         self._is_partitioned = False
@@ -277,4 +278,5 @@ def _describe_problems(result: Run, *, with_fix: bool) -> Iterator[str]:
         else:
             yield f"{each.message}\nIf that is intended, add 'accept_warnings: [{each.code}]' beside 'cluster:'."
     yield from result.monitor.end.problems if result.monitor.end else ()
+    result.unapplied_choice = None  # a later rule may still reach it
     yield from result.undecided

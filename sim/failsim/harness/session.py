@@ -20,6 +20,7 @@ from failsim.commands.requests import Command, Shell
 from failsim.driver.execution.registry_commands import resolve_outcome
 from failsim.driver.execution.steps import RunStep
 from failsim.driver.handlers.forced_quorum import list_lost_images
+from failsim.driver.quiescence import is_quiescent
 from failsim.driver.run import RunError, list_unfinished
 from failsim.explore.runs.rerun import get_run_monitor
 from failsim.harness.callbacks import Condition
@@ -114,6 +115,7 @@ class Session:
         world = self.world
         unfinished = list_unfinished(world, world.steps)
         problems = self.list_problems()
+        monitor.learn(is_recovering=not is_quiescent(world))
         ids = count(world.recorder.last + 1)
         lost = [
             monitor.take(events.ImageDamaged(id=next(ids), at=world.now, **each)) for each in list_lost_images(world)

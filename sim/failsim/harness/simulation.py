@@ -17,6 +17,7 @@ from failsim.api import ScenarioOrPath, as_scenario
 from failsim.checkpoint.policy import Policy
 from failsim.cluster.profile import Profile
 from failsim.declarations.faults import FaultKind
+from failsim.driver.core.choices import PinnedSource
 from failsim.driver.run import list_unfinished
 from failsim.explore.repair.adviser import Adviser
 from failsim.explore.runs.alternatives import judge_run
@@ -38,19 +39,23 @@ from failsim.harness.storage.folders import SharedFolder, Storage
 from failsim.harness.views import CommandResult, Node, RegistryView, Role
 from failsim.history import events
 from failsim.history.expect import Expect, Invariant
+from failsim.history.notes import AMBIGUOUS_INPUT, IGNORED_SETTING, accept_warning
 from failsim.history.service_state import ServiceState
 from failsim.json_types import JsonObject
 from failsim.judge.result import Standard
 from failsim.registry import EMPTY, physical
 from failsim.results import Run
-from failsim.routes.runs import run_once
+from failsim.routes.runs import add_reruns, run_once
+from failsim.scenario.ambiguities import check_default_node
+from failsim.scenario.input_errors import describe_impossible_fault
 from failsim.scenario.loader import NO_FILE
 from failsim.scenario.loading.dictionaries import to_plain
 from failsim.scenario.loading.expectations import expect as load_expectations
 from failsim.scenario.loading.sites import load_sites
 from failsim.scenario.loading.source import Source
 from failsim.scenario.loading.steps import StepLoader
-from failsim.scenario.schema import EXPECT
+from failsim.scenario.notes import explain_ignored, list_fault_settings
+from failsim.scenario.schema import EXPECT, STEP
 from failsim.scenario.script_protocol import ScriptEnd
 from failsim.scenario.spelling import normalize
 from failsim.scenario.times import Time, format_time, to_microseconds
@@ -186,6 +191,15 @@ class Simulation:
         if self._session.storage.copies:
             add_audit_hook()  # it sees the test's input
 
+    def _accept_warnings(self, *codes: str) -> None:
+        """Add to `accept_warnings`, for its results and its export."""
+        scenario = self._session.scenario
+        accepted = (*scenario.origin.accepted, *((code, 0) for code in codes))
+        self._session.scenario = replace(scenario, origin=replace(scenario.origin, accepted=accepted))
+        self._world.ledger.learn_more(scenario_notes=list(map(accept_warning, codes)))
+        if self._document is not None:
+            self._document = self._document | {"accept_warnings": list(dict(accepted))}
+
     def _enable_applications(self) -> None:
         self._session.run_applications = self._applications.run
         self._session.while_advancing = self._applications.running
@@ -305,7 +319,9 @@ class Simulation:
             step["on"] = self._default_node
         world = self._world
         before = self._world.recorder.last
-        index = self._session.start({key: each for key, each in step.items() if each is not None}, label)
+        stated = {key: each for key, each in step.items() if each is not None}
+        self._reject_unclear(stated)
+        index = self._session.start(stated, label)
         if not self._session.advance(self._deadline("1d", ""), lambda: not wait or index in world.progress.done):
             what = list_unfinished(world, world.steps[: index + 1])[-1]
             raise SimulationError(f"{what} did not end within a day; pass wait=False to only start it")
@@ -324,6 +340,21 @@ class Simulation:
         if "script" in step and isinstance(end, ScriptEnd):
             return CommandResult(int(end.status) or int(end.failed), output or end.why)
         return CommandResult(next((each.status for each in results.values() if each.status), 0), output)
+
+    def _reject_unclear(self, step: JsonObject) -> None:
+        """Raise SimulationError for a step with two meanings, or a fault without a target, as a file would."""
+        accepted = dict(self._session.scenario.origin.accepted)
+        with as_simulation_error():
+            item = normalize(to_yaml_node(to_plain(step)), STEP)
+            validate_document(item, "", STEP, "the step")
+        if "do" in item.value:
+            check_default_node(item)
+        for warning in item.list_warnings():
+            if warning.weight is None and AMBIGUOUS_INPUT not in accepted:
+                raise SimulationError(warning.problem)
+        for key, _ in list_fault_settings([item]):
+            if IGNORED_SETTING not in accepted and (why := explain_ignored(key, [self._world.plan])):
+                raise SimulationError(describe_impossible_fault(key, why))
 
     # --- looking ------------------------------------------------------------------------------------------
 
@@ -398,8 +429,9 @@ class Simulation:
 
         By default, it fails if a change is lost or would be at a failover, or if an application overwrites it without
         having read it. It accepts a change that awaits its save, and an application's unsaved write before a crash.
-        Whatever is expected, it fails after a refused call or an uncaught `assert`, and while an error keeps an
-        application down. The other findings about applications are in `warnings`.
+        Whatever is expected, it fails for such a loss, for a role that stays down although nothing is under way, after
+        a refused call or an uncaught `assert`, and while an error keeps an application down. The other findings about
+        applications are in `warnings`.
         """
         self._session.check_thread()
         world = self._world
@@ -427,6 +459,8 @@ class Simulation:
         uncertainty = judge_run(finished, Job(scenario))
         result = Run(history, lambda: run_once(scenario).replay, "", None, adviser, monitor, uncertainty)
         result.standard = Standard.FINDINGS
+        result.unapplied_choice = world.choices.departure(self._session.scenario.choices)
+        add_reruns(result, Job(scenario), finished, PinnedSource(taken))
         result.add_findings(application_warnings=self._session.findings.list_warnings(result))
         if monitor.facts.has_open_timing:
             result.find_chances = lambda: run_once(scenario).chances
@@ -454,11 +488,9 @@ class Simulation:
         if problems := self._session.list_problems():
             document["problems"] = list(problems)
         document |= {"recorded": True, "steps": self._session.steps, "until": format_time(self._world.now)}
-        document |= build_choices_section(self._world.choices.taken)
-        if expect is not None:
-            self._load_expectations(expect)  # raises an error now, instead of when the file is run
-        elif self._has_expectations:
-            expect = self._document["expect"]
-        else:
-            expect = {"changes": str(Invariant.SO_FAR)}
+        document |= build_choices_section(self._session.scenario.choices | self._world.choices.taken)
+        if expect is None:
+            expect = self._document["expect"] if self._has_expectations else {"changes": str(Invariant.SO_FAR)}
+        if any(role.time_limits for role in self._load_expectations(expect).roles.values()):
+            document.setdefault("limits", "objective")
         return yaml_writer.write(document | {"expect": normalize(to_yaml_node(to_plain(expect)), EXPECT).data()})

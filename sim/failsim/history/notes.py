@@ -1,7 +1,7 @@
 """Warnings and other notes about a scenario. They are among a run's facts, and are not events."""
 
 import re
-from collections.abc import Iterable, Iterator, Mapping, Sequence
+from collections.abc import Container, Iterable, Iterator, Mapping, Sequence
 from typing import Any, Literal, TypedDict
 
 from msgspec import to_builtins
@@ -51,8 +51,8 @@ WARNING_CODES = {
     **dict.fromkeys(("checkpoint-removed", "invalid-value", "stale-overwrite"), Weight.FAILURE),
     **dict.fromkeys((CLUSTER_SERVICE_DISABLED, MISSING_ON_REPLICA), Weight.FAILURE),
     **dict.fromkeys((UNMEASURED_DURATION, RESYNCHRONIZING, IGNORED_STATE, INEFFECTIVE_FAULT), Weight.DOUBT),
-    **dict.fromkeys((AMBIGUOUS_INPUT, "likely-typo", "not-reached", "unverified-copy"), Weight.DOUBT),
-    **dict.fromkeys((IGNORED_SETTING, RISKY_SETTING, FEW_OUTAGES, "type-change"), Weight.NOTE),
+    **dict.fromkeys(("likely-typo", "not-reached", "unverified-copy"), Weight.DOUBT),
+    **dict.fromkeys((AMBIGUOUS_INPUT, IGNORED_SETTING, RISKY_SETTING, FEW_OUTAGES, "type-change"), Weight.NOTE),
     **dict.fromkeys((ABNORMAL_EXIT, FAILED_ASSERT, UNPROTECTED_STATE, REVERTED_CHANGE), Weight.NOTE),
     **dict.fromkeys((UNSHARED_FILE, LEAKED_STATE, MISSING_DEPENDENCY), Weight.NOTE),
 }
@@ -146,6 +146,11 @@ class ScenarioNote(Frozen, omit_defaults=True):
         return self.parts.weight or WARNING_CODES.get(self.code, Weight.NOTE)
 
     @property
+    def remedy(self) -> str:
+        """For a doubt, the line that resolves it, and where to add that."""
+        return " ".join(filter(None, (self.parts.fix, self.parts.advice))) or suggest_acceptance(self.code)
+
+    @property
     def message(self) -> str:
         """The text of a warning without its prefix."""
         return self.parts.describe(labeled=self.parts.label is not Label.WARNING)
@@ -167,8 +172,34 @@ def make_warning(code: str, key: str, message: str, line: int = 0, *, weight: We
     return make_note(code, key, NoteParts(Label.WARNING, message, weight=weight), line)
 
 
-def warn_of_setting(key: str, problem: str, fix: str, *roles: str) -> ScenarioNote:
-    return make_note(RISKY_SETTING, key, NoteParts(Label.WARNING, problem, fix=fix, roles=roles))
+def warn_of_setting(key: str, problem: str, fix: str, *roles: str, weight: Weight | None = None) -> ScenarioNote:
+    return make_note(RISKY_SETTING, key, NoteParts(Label.WARNING, problem, fix=fix, roles=roles, weight=weight))
+
+
+def warn_of_failover(code: str, key: str, problem: str, fix: str, *roles: str) -> ScenarioNote:
+    """Return a warning that is a doubt only if one of these roles moves. Without roles, any role counts."""
+    return make_note(code, key, NoteParts(Label.WARNING, problem, fix=fix, roles=roles, weight=Weight.LATENT))
+
+
+def list_move_doubts(notes: Iterable[ScenarioNote], role: str) -> Iterator[ScenarioNote]:
+    """Yield the doubt that each latent warning becomes when this role moves."""
+    for note in notes:
+        if note.is_warning and note.weight is Weight.LATENT and role in (note.parts.roles or [role]):
+            advice = f"To accept the result as simulated, add:  accept_warnings: [{note.code}]"
+            fix = " ".join(filter(None, (note.parts.fix, advice)))
+            yield note.with_parts(statement=f"{role} moves, but {note.parts.statement}", fix=fix, weight=Weight.DOUBT)
+
+
+def excuse_faults(notes: Iterable[ScenarioNote], steps: Container[str]) -> ScenarioNotes:
+    """Return the notes, in which an ineffective fault of these steps is no doubt: another timing has its effect."""
+    return tuple(
+        note.with_parts(weight=Weight.NOTE) if note.code == INEFFECTIVE_FAULT and note.key in steps else note
+        for note in notes
+    )
+
+
+def suggest_acceptance(code: str) -> str:
+    return f"If that is intended, add:  accept_warnings: [{code}]"
 
 
 def make_step_warning(code: str, step: int, statement: str, **parts: str) -> ScenarioNote:
@@ -192,8 +223,11 @@ def list_accepted(notes: Iterable[ScenarioNote]) -> set[str]:
 def select_warnings(*notes: ScenarioNote) -> tuple[ScenarioNote, ...]:
     """Return the distinct warnings among the notes, except those that another of the notes accepts."""
     accepted = list_accepted(notes)
-    warnings = (note for note in notes if note.is_warning and note.code not in accepted)
-    return tuple({note: note for note in warnings}.values())  # a stored one may have no record
+    warnings = [note for note in notes if note.is_warning and note.code not in accepted]
+    doubted = {(note.code, note.key, note.parts.roles) for note in warnings if note.weight is Weight.DOUBT}
+    replaced = (note for note in warnings if (note.code, note.key, note.parts.roles) in doubted)
+    latent = {note for note in replaced if note.weight is Weight.LATENT}
+    return tuple({note: note for note in warnings if note not in latent}.values())  # a stored one may have no record
 
 
 def select_assumptions(*notes: ScenarioNote) -> tuple[ScenarioNote, ...]:
@@ -212,7 +246,12 @@ def merge_notes(*notes: ScenarioNote) -> tuple[ScenarioNote, ...]:
 
 def select_copy_warnings(notes: Iterable[ScenarioNote]) -> list[ScenarioNote]:
     """Return the warnings about stale copies and dangerous settings. A search reports them if any run has them."""
-    return [note for note in notes if note.code in (POSSIBLE_DATA_LOSS, RESYNCHRONIZING, RISKY_SETTING)]
+    return [
+        note
+        for note in notes
+        if note.code in (POSSIBLE_DATA_LOSS, RESYNCHRONIZING, RISKY_SETTING)
+        or (note.code == IGNORED_SETTING and note.weight is Weight.DOUBT)
+    ]
 
 
 def warn_of_forced_failover(group: str, node: str) -> ScenarioNote:

@@ -108,6 +108,9 @@ class RunFacts(Frozen, kw_only=True):
     temporary: tuple[TemporaryChange, ...] = ()
     """The changes that a procedure has not undone. They are tracked only in a disturbed run."""
 
+    is_recovering: bool = False
+    """Whether the run has a stated end, at which something is still under way."""
+
     # --- disturbances
 
     has_disturbance_begun: bool = False

@@ -263,7 +263,7 @@ def audited(cluster: Cluster, *, strict: bool = False) -> Audit:
         if strict or inconclusive:
             missed += (NO_KEYS,)
         else:  # a pass would rest on nothing, because the review does not count
-            inconclusive = (f"{NO_KEYS} To let the faults and risks decide the result, use --strict.",)
+            inconclusive = (f"{NO_KEYS} To let the risks decide the result, use --strict.",)
     return Audit(
         cluster.name,
         tuple(findings),

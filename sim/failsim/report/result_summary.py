@@ -144,7 +144,7 @@ class Summary(Frozen):
         return replace(
             self,
             doubts=tuple(doubt.message for doubt in doubts),
-            next_step=" ".join(filter(None, (first.parts.fix, first.parts.advice))),
+            next_step=first.remedy,
             warnings=tuple(note for note in self.warnings if note.text != first.text),
             shown=tuple(note for note in self.shown if note.text != first.text),
         )
@@ -373,11 +373,8 @@ def summarize_search(
     summary = summary.with_notes(notes, distinct((*deciding, *(each for each in doubts if each.is_assumption))))
 
     if expect and (expect.depends_on_delays or not document.get("writes")):
-        # A role that can stay down has no worst downtime.
-        roles = get_roles(document)
-        ranges = read_ranges(document)
-        ranges = {name: each for name, each in ranges.items() if not _can_stay_down(roles.get(name, {}))}
-        summary = _add_estimates(summary, ranges, "worst total", expect)
+        subject = "longest sampled total" if "seeds" in document else "worst total"
+        summary = _add_estimates(summary, _read_worst_ranges(document), subject, expect)
     return _qualify_pass(summary.with_doubts(doubts), expect, deciding)
 
 
@@ -459,12 +456,25 @@ def _lead_with_outcome(summary: Summary, document: Document, expect: Expect, run
             return replace(summary, reason=f"{state_write(run, write)}; {summary.reason}")
     if expect.stated:
         return summary
-    roles = get_roles(document)
-    ranges = sorted(read_ranges(document).items(), key=lambda each: -each[1].top)
-    for name, worst in ranges:
-        if not _can_stay_down(roles.get(name, {})):
-            return replace(summary, reason=f"{name} is down for an estimated {format_range(worst)}; {summary.reason}")
+    for name, worst in sorted(_read_worst_ranges(document).items(), key=lambda each: -each[1].top):
+        return replace(summary, reason=f"{name} is down for an estimated {format_range(worst)}; {summary.reason}")
     return summary
+
+
+def _read_worst_ranges(document: Document) -> dict[str, DowntimeRange]:
+    """Return the ranges of the roles that come back. A check has only examples, unless it has proved a bound."""
+    roles = get_roles(document)
+    proved = {name for name, role in roles.items() if "downtime_bound" in role}
+    proved |= {name for name, each in document.get("danger", {}).get("worst", {}).items() if _is_worst(each)}
+    return {
+        name: each
+        for name, each in read_ranges(document).items()
+        if (name in proved or "seeds" in document) and not _can_stay_down(roles.get(name, {}))
+    }
+
+
+def _is_worst(found: Document) -> bool:
+    return bool(found["bound"] == found["downtime"])
 
 
 def _can_stay_down(role: Document) -> bool:

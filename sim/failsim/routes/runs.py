@@ -82,10 +82,15 @@ def to_run(job: Job, result: RunResult, timing: Timing, seed: int | None) -> Run
         monitor=result.monitor,
         uncertainty=judge_run(result, job),
     )
-    shown.find_deciding = partial(find_deciding, job, [timing], only_run=result)
-    shown.defer_estimate(job.scenario, partial(estimate_slow_end, job, [timing], only_run=result))
+    add_reruns(shown, job, result, timing)
     shown.diagnose = partial(diagnose, job, [PinnedSource(result.taken)])
     return shown
+
+
+def add_reruns(shown: Run, job: Job, result: RunResult, timing: Timing) -> None:
+    """Give a run the reruns that can make it inconclusive."""
+    shown.find_deciding = partial(find_deciding, job, [timing], only_run=result)
+    shown.defer_estimate(job.scenario, partial(estimate_slow_end, job, [timing], only_run=result))
 
 
 def check_cases(

@@ -1,12 +1,13 @@
 """Finds input that has two meanings.
 
 A loader of such input calls `YamlNode.warn` on its own copy of the node. `notes.read_origin` collects the warnings,
-and each becomes a note with the code `ambiguous-input`. Each says how to write either meaning plainly.
+and `input_errors` decides which are errors. Each says how to write the line plainly.
 """
 
 from collections.abc import Collection, Iterator
 from difflib import get_close_matches
 
+from failsim.history.notes import AMBIGUOUS_INPUT
 from failsim.registry.lookup import HKLM_PREFIX
 from failsim.scenario.loading.source import as_item_list
 from failsim.scenario.times import parse_time
@@ -18,6 +19,9 @@ DISK_LOSS_PROBLEM = (
     "'disk-loss' crashes the node and replaces its system disk; if you mean that, write 'system-disk-loss'. "
     "For a shared disk, use 'fault: unavailable' with 'storage'"
 )
+
+IF_EXACT = f"If it is exact, add 'accept_warnings: [{AMBIGUOUS_INPUT}]'"
+"""For a name or a text that has no other spelling."""
 
 REPEAT_INTERVALS = ("witness_check", "witness_restart", "database_checkpoint")
 
@@ -37,7 +41,7 @@ def check_default_node(step: YamlNode) -> None:
     """Warn about a `do:` step that stops a node or process, but names no node. The first may not own the role."""
     for line in () if step.get("on") else as_item_list(step.value["do"]):
         if line.is_text and STOPS_LOCAL_NODE.fullmatch(line.value):
-            problem = f"{quoted(line.value.strip())} names no node, so it acts on the first one"
+            problem = f"{quoted(line.value.strip())} does not say on which node it acts"
             step.warn("do", f"{problem}; add 'on: NODE' or 'on: {{owner_of: ROLE}}'")
 
 
@@ -59,7 +63,7 @@ def check_time(item: YamlNode, key: str, typed: str, time: str) -> None:
         fix = "remove the point if it separates thousands"
     else:
         return
-    item.warn(key, f"{quoted(typed)} is read as {time}; {fix}")
+    item.warn(key, f"{quoted(typed)} can mean {time} or another time; {fix}")
 
 
 def check_node_names(names: YamlNode, *, is_complete: bool) -> None:
@@ -67,7 +71,7 @@ def check_node_names(names: YamlNode, *, is_complete: bool) -> None:
     is_alone = is_complete and len(names.value) == 1
     for name in names.value:
         if _SEVERAL_NODES.search(str(name.value)) or (is_alone and _NODE_COUNT.fullmatch(str(name.value))):
-            name.warn("nodes", f"{quoted(name.value)} is read as one node; separate names with commas: [N1, N2]")
+            name.warn("nodes", f"{quoted(name.value)} can be one node or several; separate names with commas: [N1, N2]")
 
 
 def check_bare_names(mapping: YamlNode) -> None:
@@ -82,8 +86,8 @@ def check_bare_names(mapping: YamlNode) -> None:
         after_comma = item.line, item.column + len(str(item.value)) + 1
         if item.lacks_colon and not is_split and not re.search(r":(?!\\)", name):
             item.lacks_colon = False
-            fix = "add ': null' if you mean that, or else its value. If it is part of the previous value, quote that"
-            item.warn(name, f"{quoted(name)} is read as 'must not exist'; {fix}")
+            fix = "add its value, or ': null' if it must not exist. If it is part of the previous value, quote that"
+            item.warn(name, f"{quoted(name)} has no value; {fix}")
 
 
 def find_near_miss(typed: str, known: Collection[str]) -> str | None:
@@ -95,7 +99,7 @@ def find_near_miss(typed: str, known: Collection[str]) -> str | None:
 
 def check_resource_type(item: YamlNode, name: str, known: Collection[str]) -> None:
     if meant := find_near_miss(name, known):
-        item.warn("type", f"{quoted(name)} is read as a vendor's resource type; did you mean '{meant}'?")
+        item.warn("type", f"unknown resource type {quoted(name)}; did you mean '{meant}'? {IF_EXACT}")
 
 
 def check_registry_keys(section: YamlNode) -> None:
@@ -106,7 +110,7 @@ def check_registry_keys(section: YamlNode) -> None:
             value = values.value[name]
             identity = (HKLM_PREFIX.sub("", key).rstrip("\\").lower(), name.lower())
             if earlier.setdefault(identity, value.data()) != value.data():
-                problem = f"key {quoted(key)} is listed twice, and the later {quoted(name)} is used"
+                problem = f"key {quoted(key)} is listed twice, with different data for {quoted(name)}"
                 value.warn("registry", f"{problem}; remove one of them")
 
 

@@ -11,7 +11,7 @@ from typing import NamedTuple
 
 from failsim.cluster.plan import ClusterPlan
 from failsim.declarations.assumptions import NO_DISK
-from failsim.history.notes import ScenarioNote, summarize_names, warn_of_setting
+from failsim.history.notes import RISKY_SETTING, ScenarioNote, summarize_names, warn_of_failover
 from failsim.json_types import JsonObject
 from failsim.registry import KeyTree
 from failsim.registry.placeholders import is_placeholder
@@ -50,9 +50,9 @@ def list_disk_notes(
             if not _list_needed_disks(plan, sql):
                 yield NO_DISK.note(matters=bool(plan.storage_of))  # or the file just omits all disks
         elif problem := _check_local_data(plan, sql, root):
-            yield warn_of_setting(NO_DISK.key, *problem, group)
+            yield warn_of_failover(RISKY_SETTING, NO_DISK.key, *problem, group)
         elif problem := _check_dependencies(plan, sql, root) or _check_other_instances(plan, sql, roots):
-            yield warn_of_setting("sql_server.data_root", *problem, group)
+            yield warn_of_failover(RISKY_SETTING, "sql_server.data_root", *problem, group)
 
 
 def may_use_vendor_storage(plan: ClusterPlan, group: str) -> bool:

@@ -23,6 +23,7 @@ from failsim.files.scenario_files import find_golden
 from failsim.files.text import collapse_spaces
 from failsim.json_types import JsonObject
 from failsim.registry import EMPTY
+from failsim.scenario.input_errors import reject_unclear_input
 from failsim.scenario.loading.cases import check_case_names, with_stated_cases
 from failsim.scenario.loading.cluster_file import include_cluster, load_code_page
 from failsim.scenario.loading.dictionaries import locate_by_key, to_plain
@@ -49,13 +50,13 @@ from failsim.scenario.loading.standard_checkpoints import StandardCheckpoints
 from failsim.scenario.loading.steps import StepLoader
 from failsim.scenario.matrix import SEPARATOR, expand_matrix, select_named, select_variant, split_variant
 from failsim.scenario.model import DEFAULT_TITLE, LimitKinds, Scenario
-from failsim.scenario.notes import read_cluster_origin, read_origin, reject_invalid_input
+from failsim.scenario.notes import read_cluster_origin, read_origin
 from failsim.scenario.spelling import read_document
 from failsim.scenario.validation import validate_document
 from failsim.scenario.wrong_file_hints import is_misplaced, suggest_command
 from failsim.sql_server.example_values import without_stated_ports
 from failsim.sql_server.standard_registry import standard_registry
-from failsim.stored.inputs import IS_TOKEN
+from failsim.stored.inputs import IS_TOKEN, with_export_limits
 from failsim.stored.tokens import rename_choices
 from failsim.syntax import lazy_re as re
 from failsim.syntax.sequences import without_key
@@ -192,8 +193,7 @@ def _load_variant(source: Source, document: YamlNode, name: str, data: bytes) ->
         scenario = _load_scenario(source, document, sha256(data + name.encode()).hexdigest())
     except ScenarioError as error:
         raise explain_missing_role(error, document) from None
-    if not IS_TOKEN.get():
-        reject_invalid_input(scenario.origin, source.file)
+    scenario = reject_unclear_input(scenario, source.file, is_variant=bool(name) or isinstance(source, SuiteSource))
     if name:
         title = f"{scenario.title} [{name}]"
         file = scenario.file and f"{scenario.file}{SEPARATOR}{name}"
@@ -367,7 +367,7 @@ def _load_sections(source: Source, document: YamlNode, digest: str, replaced: li
         expected_failure=get_value(document, "expected_failure", ""),
         tolerate=source.time(document.value["tolerate"]) if "tolerate" in document.value else None,
     )
-    return with_stated_cases(source, document.get("cases"), scenario)
+    return with_stated_cases(source, document.get("cases"), with_export_limits(scenario))
 
 
 def _list_generated(stated: YamlNode, plan: ClusterPlan, instances: list[Declared]) -> Iterator[str]:

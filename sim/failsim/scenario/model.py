@@ -450,7 +450,7 @@ class Scenario(Frozen, kw_only=True, dict=True):
     @property
     def has_regression_limits(self) -> bool:
         """Whether `max_downtime`, `max_outage` and `within` only compare the model with itself."""
-        return self.limits.is_regression or (self.recorded and not self.limits.is_stated)
+        return self.limits.is_regression
 
     @property
     def only_detects_changes(self) -> bool:
@@ -516,9 +516,13 @@ class Scenario(Frozen, kw_only=True, dict=True):
         """The stated settings that have no effect, and whether the release is a default."""
         versions = list_version_notes(self.cluster, self.machines, self.origin)
         operator = list_operator_notes(self.operator, self.cluster) if self.operator else ()
-        sets_witness = any(_may_set_witness(step.act) for step in self.steps)
-        stated = list_notes(self.origin, self.cluster, sets_witness=sets_witness)
+        stated = list_notes(self.origin, self.cluster, sets_witness=self.may_set_witness)
         return *operator, *stated, *list_registry_notes(self.registry), *versions
+
+    @property
+    def may_set_witness(self) -> bool:
+        """Whether a step may add or replace the witness."""
+        return any(_may_set_witness(step.act) for step in self.steps)
 
     @property
     def search_notes(self) -> ScenarioNotes:

@@ -27,11 +27,13 @@ from failsim.history.notes import (
     IGNORED_SETTING,
     IGNORED_STATE,
     NODES_NOT_UP,
+    RISKY_SETTING,
     ScenarioNote,
     accept_warning,
     make_note,
     make_warning,
     summarize_names,
+    warn_of_failover,
     warn_of_setting,
 )
 from failsim.json_types import Frozen, JsonObject
@@ -44,7 +46,7 @@ from failsim.scenario.unused_settings import list_unused_settings
 from failsim.sql_server.placement import find_hosts
 from failsim.syntax.note_wording import Label, NoteParts
 from failsim.syntax.sequences import distinct
-from failsim.syntax.yaml_document import InputWarning, ScenarioError, YamlNode, combine_errors
+from failsim.syntax.yaml_document import InputWarning, YamlNode
 
 _VOTES = ("quorum.dynamic", "quorum.dynamic_witness", "quorum.without_vote", "quorum.lower_priority")
 _WITNESS = ("quorum.witness", "quorum.witness_owner", "quorum.dynamic_witness", "sites.witness")
@@ -212,8 +214,8 @@ def read_origin(
     return replace(
         cluster,
         file=file,
-        settings=(*cluster.settings, *_fault_settings(unscheduled)),
-        step_settings=tuple(_fault_settings(steps)),
+        settings=(*cluster.settings, *list_fault_settings(unscheduled)),
+        step_settings=tuple(list_fault_settings(steps)),
         scripts=None if is_generated else script_offsets,
         warnings=distinct((*document.warnings, *warnings, *cluster.warnings)),
         accepted=tuple((code.value, code.line) for code in as_item_list(accepted)) if accepted else (),
@@ -241,7 +243,7 @@ def _cluster_settings(cluster: YamlNode, plan: ClusterPlan) -> Iterator[tuple[st
                 yield "sites.witness", member.line
 
 
-def _fault_settings(steps: list[YamlNode]) -> Iterator[tuple[str, int]]:
+def list_fault_settings(steps: list[YamlNode]) -> Iterator[tuple[str, int]]:
     for step in steps:
         for key, item in step.items():
             if key in ("fault", "file"):
@@ -265,8 +267,8 @@ def list_notes(origin: Origin, plan: ClusterPlan, *, sets_witness: bool = False)
         yield note_default_release()
     for text, line in origin.assumed:
         if text.startswith(NODES_NOT_UP):
-            remedy = f"Collect the cluster again when they are up, or set 'accept_warnings: [{IGNORED_STATE}]'."
-            yield make_warning(IGNORED_STATE, "assumed", f"{text} {remedy}", line)
+            fix = f"Collect the cluster again when they are up, or add:  accept_warnings: [{IGNORED_STATE}]"
+            yield make_warning(IGNORED_STATE, "assumed", text, line).with_parts(fix=fix)
         else:
             yield make_note(ASSUMED_SETTING, "assumed", NoteParts(Label.NOTE, text, short=text), line)
 
@@ -279,26 +281,20 @@ def list_notes(origin: Origin, plan: ClusterPlan, *, sets_witness: bool = False)
     yield from list_address_warnings(plan)
     yield from list_owner_warnings(plan, origin.cluster)
     yield from _list_group_notes(plan)
-    yield from _list_ignored_settings(origin, plan, sets_witness=sets_witness)
+    for key, line, why in list_ignored_settings(origin, plan, sets_witness=sets_witness):
+        yield make_warning(IGNORED_SETTING, key, f"{_locate(origin.file, line)}: '{key}' is ignored {why}.", line)
     yield from _list_ignored_properties(plan)
     yield from (setting.note(matters=Situation.ALWAYS in setting.when) for setting in plan.unsimulated)
     yield from _list_ambiguous_input(origin, plan)
     yield from (accept_warning(code, line) for code, line in origin.accepted)
 
 
-def reject_invalid_input(origin: Origin, file: str) -> None:
-    """Raise ScenarioError for the values that only a token may have."""
-    invalid = (each for each in origin.warnings if each.is_invalid)
-    if errors := [ScenarioError(each.file or file, each.line, each.column, each.problem) for each in invalid]:
-        raise combine_errors(errors)
-
-
 def _list_ambiguous_input(origin: Origin, plan: ClusterPlan) -> Iterator[ScenarioNote]:
     stated = dict((*origin.settings, *origin.step_settings))
-    for key, line, problem, file, *_ in origin.warnings:
+    for key, line, problem, file, weight, _ in origin.warnings:
         if key != DISK_LOSS or (key in stated and plan.all_storage):
             text = f"{_locate(file or origin.file, line)}: {problem}{'' if problem.endswith('?') else '.'}"
-            yield make_warning(AMBIGUOUS_INPUT, key, text, 0 if file else line)
+            yield make_warning(AMBIGUOUS_INPUT, key, text, 0 if file else line, weight=weight)
 
 
 def _locate(file: str, line: int) -> str:
@@ -367,7 +363,8 @@ def list_risky_settings(plan: ClusterPlan) -> Iterator[ScenarioNote]:
                 f"half of the LeaseTimeout of {name} is not less than SameSubnetThreshold times SameSubnetDelay. "
                 "Two primary replicas can then overlap, which is not simulated."
             )
-            yield warn_of_setting(health.LEASE, text, "Raise SameSubnetThreshold first.", plan.resources[name].group)
+            fix = "Raise SameSubnetThreshold first."
+            yield warn_of_failover(RISKY_SETTING, health.LEASE, text, fix, plan.resources[name].group)
 
 
 def list_heartbeat_conflicts(plan: ClusterPlan) -> Iterator[ScenarioNote]:
@@ -393,7 +390,7 @@ def list_heartbeat_conflicts(plan: ClusterPlan) -> Iterator[ScenarioNote]:
 def list_ignored_changes(before: ClusterPlan, plan: ClusterPlan) -> Iterator[ScenarioNote]:
     """Yield the warnings that a file would get for the properties that a command has just set."""
     for name, value in plan.properties.items():
-        if value != before.properties.get(name) and (why := _explain_ignored(f"properties.{name}", [plan])):
+        if value != before.properties.get(name) and (why := explain_ignored(f"properties.{name}", [plan])):
             yield make_warning(IGNORED_SETTING, f"properties.{name}", f"{name} is ignored {why}.")
     earlier = list(_list_ignored_properties(before))
     yield from (note for note in _list_ignored_properties(plan) if note not in earlier)
@@ -410,7 +407,7 @@ def _is_pasted_default(name: str, plan: ClusterPlan) -> bool:
     return is_heartbeat and effective_value(plan, name) == default_value(plan, name)
 
 
-def _explain_ignored(key: str, plans: list[ClusterPlan]) -> str:
+def explain_ignored(key: str, plans: list[ClusterPlan]) -> str:
     """Return why a setting has no effect in any of these plans, or ""."""
     if _is_pasted_default(key.removeprefix("properties."), plans[0]):
         return ""
@@ -429,7 +426,8 @@ def _list_ignored_properties(plan: ClusterPlan) -> Iterator[ScenarioNote]:
                 yield make_warning(IGNORED_SETTING, f"properties.{name}", f"{owner}: {why}.")
     for name, names in owners.items():
         text = f"{name} of {summarize_names(names)} is not simulated, but can affect a real failover."
-        yield make_warning(IGNORED_SETTING, f"properties.{name}", text)
+        roles = distinct(plan.resources[each].group for each in names)
+        yield warn_of_failover(IGNORED_SETTING, f"properties.{name}", text, "", *roles)
 
 
 def list_registry_notes(registry: dict[str, KeyTree]) -> Iterator[ScenarioNote]:
@@ -441,7 +439,7 @@ def list_registry_notes(registry: dict[str, KeyTree]) -> Iterator[ScenarioNote]:
                     f"{name} in {as_typed(key)} can keep the Cluster service on {node} from starting, "
                     "which is not simulated."
                 )
-                yield make_warning(IGNORED_SETTING, "registry", text)
+                yield warn_of_failover(IGNORED_SETTING, "registry", text, "")
 
 
 def _list_group_notes(plan: ClusterPlan) -> Iterator[ScenarioNote]:
@@ -450,10 +448,10 @@ def _list_group_notes(plan: ClusterPlan) -> Iterator[ScenarioNote]:
         if name not in plan.availability_groups:
             text = (
                 f"the replicas of {name} are not simulated, because its instance is unknown. A real group can "
-                "stay down after forced quorum, a hang, or a failover to a replica that is not synchronized. "
-                "Set 'InstanceName' under the resource's 'parameters:'."
+                "stay down after forced quorum, a hang, or a failover to a replica that is not synchronized."
             )
-            yield make_warning(IGNORED_SETTING, "parameters.InstanceName", text)
+            fix = "Set 'InstanceName' under the resource's 'parameters:'."
+            yield warn_of_failover(IGNORED_SETTING, "parameters.InstanceName", text, fix, plan.resources[name].group)
 
 
 def list_version_notes(plan: ClusterPlan, registries: dict[str, KeyTree], origin: Origin) -> Iterator[ScenarioNote]:
@@ -469,8 +467,8 @@ def list_version_notes(plan: ClusterPlan, registries: dict[str, KeyTree], origin
                 yield warn_of_setting("sql_server.replicas", f"{why}, but more are simulated.", fix, role)
 
 
-def _list_ignored_settings(origin: Origin, plan: ClusterPlan, *, sets_witness: bool) -> Iterator[ScenarioNote]:
-    """Yield a warning for each stated setting that has no effect, in line order. Its key names the setting.
+def list_ignored_settings(origin: Origin, plan: ClusterPlan, *, sets_witness: bool) -> Iterator[tuple[str, int, str]]:
+    """Yield each stated setting that has no effect, in line order, with its line and the reason.
 
     If a step changes the quorum model, anything but the first witness must be ignored under every model.
     """
@@ -484,9 +482,8 @@ def _list_ignored_settings(origin: Origin, plan: ClusterPlan, *, sets_witness: b
         ):
             continue  # this is what nt4 has
         plans = [plan] if key == "quorum.witness" else [plan, *later]
-        why = _explain_ignored(key, plans)
+        why = explain_ignored(key, plans)
         if key == "release" and origin.release != plan.release:
             why = f"with --profile {plan.profile}, which simulates release {plan.release}"
         if why:
-            where = _locate(origin.file, line)
-            yield make_warning(IGNORED_SETTING, key, f"{where}: '{key}' is ignored {why}.", line)
+            yield key, line, why

@@ -6,14 +6,15 @@ from itertools import combinations
 
 from failsim.cluster.plan import ClusterPlan, ResourcePlan, ResourceType, names_in
 from failsim.declarations.replica_modes import Failover
-from failsim.history.notes import ScenarioNote, summarize_names, warn_of_setting
+from failsim.history.notes import RISKY_SETTING, ScenarioNote, summarize_names, warn_of_failover, warn_of_setting
 from failsim.json_types import JsonObject
+from failsim.syntax.note_wording import Weight
 from failsim.syntax.sequences import distinct
 
 
 def list_address_warnings(plan: ClusterPlan) -> Iterator[ScenarioNote]:
     """Yield the loader's warnings, and one for each resource that needs addresses which no node may have together."""
-    yield from (warn_of_setting("networks", *parts) for parts in plan.subnet_warnings)
+    yield from (warn_of_failover(RISKY_SETTING, "networks", *parts) for parts in plan.subnet_warnings)
     yield from _list_missing_addresses(plan)
     yield from _list_replica_warnings(plan)
     has_sites = plan.since("2008") and len({plan.sites.get(node) for node in plan.nodes}) > 1
@@ -23,16 +24,18 @@ def list_address_warnings(plan: ClusterPlan) -> Iterator[ScenarioNote]:
             is_known = all(each.possible_owners or each.subnet in plan.declared_networks for each in (one, other))
             if {*one.off_subnet, *other.off_subnet} == set(plan.nodes):
                 effect = f"No node is in both, so {name} cannot come online."
+                weight = None  # the simulation shows it
             elif has_sites and not is_known and _are_in_different_subnets(one, other):
                 effect = (
                     f"If each site has its own subnet, {name} cannot come online on any node, although it does in the "
                     "simulation until you list each subnet's 'nodes' under 'networks'."
                 )
+                weight = Weight.LATENT
             else:
                 continue
             text = f"{name} depends on {one.name} AND {other.name}, which are in different subnets. {effect}"
             fix = f"Write an OR dependency: depends_on: '[{one.name}] or [{other.name}]'."
-            yield warn_of_setting("depends_on", text, fix, resource.group)
+            yield warn_of_setting("depends_on", text, fix, resource.group, weight=weight)
             break
 
 

@@ -32,6 +32,7 @@ from failsim.scenario.schema import (
     list_words,
 )
 from failsim.scenario.synonyms import find_word, fold
+from failsim.syntax.note_wording import Weight
 from failsim.syntax.yaml_document import YamlNode, quoted
 
 HOLDERS = (
@@ -110,7 +111,7 @@ def _spell_names(properties: YamlNode, kind: ObjectKind) -> None:
     for typed in list(properties.value):
         name = _find_name(typed, kind, *others)
         if name is None and find_property(typed):  # of another kind of object
-            properties.value[typed].warn(f"properties.{typed}", describe_misplaced(typed, kind), is_invalid=True)
+            properties.value[typed].warn(f"properties.{typed}", describe_misplaced(typed, kind), Weight.FAILURE)
         elif name and name != typed:
             _move_entry(properties, typed, properties, name)
 
@@ -151,7 +152,8 @@ def _normalize_parameters(parameters: YamlNode) -> None:
         item = parameters.value[name] = read_parameter(name, typed, kinds.get(name))
         meant = ambiguities.find_near_miss(name, kinds)
         if meant and not find_property(name, ObjectKind.PRIVATE):
-            item.warn(f"parameters.{name}", f"unknown parameter {quoted(name)}; did you mean '{meant}'?")
+            problem = f"unknown parameter {quoted(name)}; did you mean '{meant}'?"
+            item.warn(f"parameters.{name}", f"{problem} {ambiguities.IF_EXACT}")
 
 
 def _find_name(typed: str, kind: ObjectKind, *others: ObjectKind) -> str | None:
@@ -171,5 +173,6 @@ def _with_unit_warning(item: YamlNode, typed: str, name: str) -> YamlNode:
     """Return a copy, with a warning if it is a time without a unit. Only under `properties` is Windows' unit usual."""
     item, text, unit = copy(item), str(item.value), database.TIME_UNITS.get(name)
     if unit and text.isdecimal() and text not in ("0", str(NEVER)):
-        item.warn(typed, f"'{typed}: {text}' is read as {text}{unit}; add the unit that you mean: ms, s, min or h")
+        problem = f"'{typed}: {text}' has no unit, and Windows counts it in {unit}; add ms, s, min or h"
+        item.warn(typed, problem, Weight.NOTE if typed == name else None)  # with Windows' name, it is in Windows' unit
     return item

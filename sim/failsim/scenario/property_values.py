@@ -12,6 +12,7 @@ from failsim.scenario import ambiguities
 from failsim.scenario.synonyms import BOOLEANS, fold
 from failsim.scenario.times import UNITS, normalize_time, parse_time
 from failsim.syntax import lazy_re as re
+from failsim.syntax.note_wording import Weight
 from failsim.syntax.yaml_document import YamlNode
 
 _SWITCH = re.compile("Use|Interact|Remap|Require|Register|Publish|Enable|DynamicQuorum|NodeWeight")
@@ -86,6 +87,7 @@ def _read_names(name: str, item: YamlNode) -> None:
             f"properties.{name}",
             f"the list {name} is cut short, so only the names that it shows are simulated; "
             "run '$FormatEnumerationLimit = -1' in PowerShell, and copy it again",
+            Weight.DOUBT,
         )
 
 

@@ -33,6 +33,7 @@ from failsim.scenario.synonyms import BOOLEANS, find_word, fold
 from failsim.scenario.times import normalize_time, suggest_time
 from failsim.syntax import lazy_re as re
 from failsim.syntax.dependency_expression import parse_dependency_expression
+from failsim.syntax.note_wording import Weight
 from failsim.syntax.yaml_document import ScenarioError, YamlNode, compose, quoted
 
 MAIN_KEYS = ("state", "model", "type")
@@ -139,17 +140,17 @@ def _warn_if_ambiguous(typed: YamlNode, item: YamlNode, described: Schema, key: 
         case {"failure_rates": _, "until": until} if described is SCENARIO:
             text = str(typed.value[item.keys["until"].value].value)
             if re.fullmatch(r"[\d.,\s]+m", text):
-                until.warn("until", f"{quoted(text)} is read as {until.value}; {suggest_time(text)}")
+                until.warn("until", f"{quoted(text)} can mean minutes or months; {suggest_time(text)}")
         case {"do": _} if key in ("steps", "may"):
             ambiguities.check_default_node(item)
         case "disk-loss" if key == "fault" and fold(typed.value) == "diskloss":
-            item.warn(ambiguities.DISK_LOSS, ambiguities.DISK_LOSS_PROBLEM)
+            item.warn(ambiguities.DISK_LOSS, ambiguities.DISK_LOSS_PROBLEM, Weight.NOTE)  # a documented name
         case str(name) if key == "type" and "examples" in described:
             ambiguities.check_resource_type(item, name, described["examples"])
         case str(time) if key in ambiguities.REPEAT_INTERVALS and re.fullmatch(r"[0.]+[a-z]+", time):
             item.value = "1ms"
             problem = f"'{key}' is a repeat interval and cannot be 0; write 1ms for the shortest one"
-            item.warn(f"timing.{key}", problem, is_invalid=True)
+            item.warn(f"timing.{key}", problem, Weight.FAILURE)
         case str(time) if any(map(is_time, list_alternatives(described))):
             ambiguities.check_time(item, key, typed.value, time)
 
@@ -164,7 +165,7 @@ def _read_witness_kind(quorum: YamlNode) -> None:
             stated = quorum.value.setdefault("model", witness.stand_in(str(model))).value
             quorum.keys.setdefault("model", quorum.keys["witness"])
             if stated != model:
-                problem = f"{quoted(witness.value)} is read as the name of the witness, because the model is {stated}"
+                problem = f"{quoted(witness.value)} can be a kind of witness or its name, because the model is {stated}"
                 witness.warn("quorum.witness", f"{problem}; use another name, or 'model: {model}'")
             elif model is Model.NODE_MAJORITY:
                 del quorum.value["witness"], quorum.keys["witness"]
@@ -181,7 +182,7 @@ def _keep_disk_named_cloud(cluster: YamlNode) -> None:
         del quorum.value["model"], quorum.keys["model"]
         witness = quorum.value["witness"]
         fix = "for a cloud witness, set 'model: CloudWitness' and 'release: 2016' or later"
-        witness.warn("quorum.witness", f"{quoted(witness.value)} is read as the name of a disk; {fix}")
+        witness.warn("quorum.witness", f"{quoted(witness.value)} can be a kind of witness or the name of a disk; {fix}")
 
 
 def _normalize_mapping(item: YamlNode, described: Schema, parent: str) -> None:

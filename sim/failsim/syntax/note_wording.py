@@ -19,6 +19,7 @@ class Weight(StrEnum):
     FAILURE = "failure"
     DOUBT = "doubt"  # the result is inconclusive
     NOTE = "note"  # it fails only with --strict
+    LATENT = "latent"  # a note about a failover that is not simulated; a run in which its role moves adds a doubt
 
 
 class NoteParts(NamedTuple):
@@ -30,8 +31,8 @@ class NoteParts(NamedTuple):
     place: str = ""  # such as `step 2`
     error: str = ""  # completes the statement, and can differ between timings
     advice: str = ""  # for a warning that may be intended, or may follow from a failure
-    fix: str = ""  # for a risky setting; no run has tested it
-    roles: tuple[str, ...] = ()  # those that a risky setting affects
+    fix: str = ""  # for a risky setting or a doubt; no run has tested it
+    roles: tuple[str, ...] = ()  # those that a setting affects
     weight: Weight | None = None  # if it differs from that of the note's code
 
     def describe(self, *, labeled: bool = True, brief: bool = False) -> str:

@@ -23,6 +23,7 @@ from failsim.files.overwrite_guard import protect
 from failsim.files.path_patterns import is_missing, is_pattern
 from failsim.files.text import WESTERN_CODE_PAGE, TextError, read_text
 from failsim.syntax import lazy_re as re
+from failsim.syntax.note_wording import Weight
 from failsim.syntax.sequences import distinct
 from failsim.syntax.yaml_errors import NO_BREAK, explain_no_break, explain_yaml_error
 from failsim.syntax.yaml_pasted import repair_printed_lines, straighten_quotes
@@ -103,14 +104,14 @@ def combine_errors(errors: Iterable[ScenarioError]) -> ScenarioError:
 class InputWarning(NamedTuple):
     """A value that may not mean what its author expects. `file` is empty unless it is in an included file.
 
-    `is_invalid`: it is an error, except in a token.
+    `weight`: what it does to a result; a failure is an error. None: it has two meanings (`scenario.input_errors`).
     """
 
     key: str
     line: int
     problem: str
     file: str = ""
-    is_invalid: bool = False
+    weight: Weight | None = None
     column: int = 1
 
 
@@ -152,9 +153,9 @@ class YamlNode:
         """Return a new node with this value, at the same position."""
         return YamlNode(value, self.line, self.column)
 
-    def warn(self, key: str, problem: str, *, is_invalid: bool = False) -> None:
+    def warn(self, key: str, problem: str, weight: Weight | None = None) -> None:
         """Attach a warning about the setting `key`. Copies of the node keep it."""
-        self.warnings += (InputWarning(key, self.line, problem, is_invalid=is_invalid, column=self.column),)
+        self.warnings += (InputWarning(key, self.line, problem, weight=weight, column=self.column),)
 
     def list_warnings(self) -> Iterator[InputWarning]:
         """Yield the warnings of this node and of all nodes below it."""
@@ -404,7 +405,7 @@ def _convert_node(node: yaml.Node, text: str, file: str) -> YamlNode:
         if plain and _PADDED.match(node.value):
             scalar.padded = node.value
         if node.style == '"' and (path := _ESCAPED_PATH.search(text[node.start_mark.index : node.end_mark.index])):
-            problem = f"in double quotes, the '{path[1]}' of this path is read as a special character"
+            problem = f"in double quotes, the '{path[1]}' of this path means a special character"
             scalar.warn("quotes", f"{problem}; put the whole value in single quotes")
         return scalar
     if isinstance(node, yaml.SequenceNode):

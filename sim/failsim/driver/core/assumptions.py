@@ -23,7 +23,7 @@ from failsim.declarations.faults import BLOCKING, CABLES, DISK, LINKS, SHARE, Im
 from failsim.declarations.properties import Situation
 from failsim.driver.core.world import World
 from failsim.history.names import NodeNames, ResourceNames, RoleNames
-from failsim.history.notes import ScenarioNote, make_assumption
+from failsim.history.notes import ScenarioNote, list_move_doubts, make_assumption
 from failsim.scenario.client_waits import list_client_waits, read_dns_settings
 from failsim.scenario.data_disks import list_disk_notes
 from failsim.scenario.model import Fault, FaultKind
@@ -232,7 +232,10 @@ def list_for_move(world: World, group: str, node: str) -> Iterator[ScenarioNote]
         hosted = [world.cluster.groups[role].owner for role in roles].count(node)
         yield assumptions.CAPACITY.note(matters=hosted >= most)
 
-    yield from list_disk_notes(plan, world.machines[seen.owner].registry.root, group)
+    disk_notes = list(list_disk_notes(plan, world.machines[seen.owner].registry.root, group))
+    yield from disk_notes
+    if world.settings.case is None:  # a procedure always ends with a failover, and has its own findings
+        yield from list_move_doubts((*world.ledger.facts.scenario_notes, *disk_notes), group)
 
 
 def _list_for_other_site(plan: ClusterPlan, resources: ResourceNames, node: str) -> Iterator[ScenarioNote]:

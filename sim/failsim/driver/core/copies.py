@@ -180,9 +180,11 @@ def _warn_of_local_copy(world: World, copy: SiteCopy) -> None:
     if copy.is_behind(world.cluster):
         text = (
             f"a command starts a role in {copy.place}, whose copy of {copy.name} is behind. That fails unless the "
-            "node can use the other site's copy. With Storage Replica, wait until the copy has resynchronized."
+            "node can use the other site's copy."
         )
-        add_notes(world, notes.make_warning(notes.RESYNCHRONIZING, "storage", text))
+        fix = "With Storage Replica, wait until the copy has resynchronized. "
+        fix += notes.suggest_acceptance(notes.RESYNCHRONIZING)
+        add_notes(world, notes.make_warning(notes.RESYNCHRONIZING, "storage", text).with_parts(fix=fix))
 
 
 def warn_if_recent(world: World, copy: Copy) -> None:
@@ -191,9 +193,11 @@ def warn_if_recent(world: World, copy: Copy) -> None:
         del world.faults.reconnected[copy]  # from here on, the run assumes that it is current
         text = (
             f"{copy.place}'s copy of {copy.name} is needed within 5 minutes of reconnecting, and may still be "
-            "resynchronizing. Wait longer, or set 'replica_synchronization' under 'timing:' to the time that it takes."
+            "resynchronizing."
         )
-        add_notes(world, notes.make_warning(notes.RESYNCHRONIZING, "timing.replica_synchronization", text))
+        fix = "Wait longer, or add the time that it takes under 'cluster:':  timing: {replica_synchronization: 30s}"
+        warning = notes.make_warning(notes.RESYNCHRONIZING, "timing.replica_synchronization", text)
+        add_notes(world, warning.with_parts(fix=fix))
 
 
 def _is_recent(world: World, copy: Copy) -> bool:

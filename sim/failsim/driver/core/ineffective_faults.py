@@ -1,6 +1,6 @@
 """Warns about a step whose fault changed nothing, because the scenario then tests less than it seems to.
 
-Invariant: the warning is a note, and never changes a result.
+Invariant: the warning changes no history. It is a doubt, unless another timing has an effect (`explore.reruns.idle`).
 """
 
 from collections.abc import Iterator
@@ -8,14 +8,16 @@ from contextlib import contextmanager
 
 from msgspec.structs import replace
 
-from failsim.declarations.faults import WITNESS_FAULTS, choose_witness_fault
+from failsim.declarations.faults import WITNESS_FAULTS, FaultKind, choose_witness_fault
 from failsim.driver.core.world import World
 from failsim.history import events
 from failsim.history.notes import (
     INEFFECTIVE_FAULT,
     make_step_warning,
+    suggest_acceptance,
 )
 from failsim.scenario.model import Fault
+from failsim.syntax.note_wording import Weight
 
 
 @contextmanager
@@ -55,12 +57,23 @@ def warn_of_no_effect(world: World, name: str, index: int) -> None:
     if all(note.key not in (step, setting) for note in ledger.facts.scenario_notes):
         when = "at least once" if world.steps[index].repeat > 1 else "when it started"
         text = f"'{setting}' changed nothing {when}. Its target was already in that state, or not in use."
-        warning = make_step_warning(INEFFECTIVE_FAULT, index + 1, text, advice="Check the target and the time.")
-        ledger.learn_more(scenario_notes=[warning])
+        advice = f"Check the target and the time. {suggest_acceptance(INEFFECTIVE_FAULT)}"
+        warning = make_step_warning(INEFFECTIVE_FAULT, index + 1, text, advice=advice)
+        is_repeated = world.steps[index].repeat > 1  # another repetition may have an effect
+        ledger.learn_more(scenario_notes=[warning.with_parts(weight=Weight.NOTE) if is_repeated else warning])
+
+
+def note_hung_start(world: World, node: str, resource: str) -> None:
+    """Withdraw the warning about a `hang` that had no process to hang, because one hangs now."""
+    faults = ((number, step.act) for number, step in enumerate(world.steps, 1) if isinstance(step.act, Fault))
+    hang = FaultKind.HANG, node, resource
+    steps = {f"step {number}" for number, fault in faults if (fault.kind, fault.node, fault.resource) == hang}
+    notes = world.ledger.facts.scenario_notes
+    world.ledger.learn(scenario_notes=tuple(n for n in notes if n.code != INEFFECTIVE_FAULT or n.key not in steps))
 
 
 def _snapshot(world: World) -> object:
     """Return everything that a fault can change without recording another event."""
-    hung = [hang.processes for hang in world.faults.hangs if hang.processes]
+    hung = [hang.processes for hang in world.faults.hangs if hang.processes and not hang.hangs_starts]
     opened = [set(machine.opened) for machine in world.machines.values()]
     return world.cluster, set(world.operations.by_number), world.disk.refuses, world.disk.slower, hung, opened

@@ -17,6 +17,7 @@ from failsim.cluster.records import Process
 from failsim.declarations.assumptions import NO_PROGRESS
 from failsim.driver.core.assumptions import add_notes, list_for_volumes
 from failsim.driver.core.changes import find_concerned, list_changed_parts
+from failsim.driver.core.ineffective_faults import note_hung_start
 from failsim.driver.core.pending_effects import PendingEffect, RunningOperation, require_host
 from failsim.driver.core.world import BlockersPossible, CompletionHandlers, EffectHandlers, Listeners, World
 from failsim.driver.handlers import replicas
@@ -85,6 +86,7 @@ def _start_process(world: World, running: RunningOperation, effect: StartProcess
     if died is None:
         if is_hung(world, node, name):
             world.change_resource(name, hung=True)  # the start waits (fact 250)
+            note_hung_start(world, node, name)
         died = read_keys_at_start(world, node, name, running.because)
     if died is not None:
         running.because = (died,)  # detected when it should be ready (assumed)

@@ -35,6 +35,7 @@ from failsim.judge.outages.parts import walk_parts
 from failsim.judge.verdict import Verdict
 from failsim.scenario.model import Do, Step
 from failsim.scenario.model import Fault as FaultStep
+from failsim.syntax.note_wording import Weight
 from failsim.syntax.sequences import distinct
 
 MAX_EXPLAINED = 3
@@ -285,4 +286,4 @@ def _list_down(run: Verdict) -> set[str]:
 
 
 def _list_risks(run: Verdict) -> set[ScenarioNote]:
-    return {note for note in run.scenario_notes if note.code == RISKY_SETTING}
+    return {note for note in run.scenario_notes if note.code == RISKY_SETTING and note.weight is not Weight.DOUBT}

@@ -10,12 +10,13 @@ from msgspec.structs import replace
 from failsim.explore.check_result import Check, CheckedOutcome, accept_sample
 from failsim.explore.check_stages.examples import make_example, replay_witnesses
 from failsim.explore.checker.strategy import CheckJob
+from failsim.explore.reruns.idle import find_effective_steps, list_unapplied_choices
 from failsim.explore.runs.accounts import describe_unresolved
 from failsim.explore.runs.nothing_checked import find_script_error, judge_only_case
 from failsim.explore.runs.rerun import RunResult, replay_recipe
 from failsim.explore.runs.token import decode_token
 from failsim.explore.samples import Samples
-from failsim.history.notes import INEFFECTIVE_FAULT, select_assumptions, select_warnings
+from failsim.history.notes import INEFFECTIVE_FAULT, excuse_faults, select_assumptions, select_warnings
 from failsim.judge.findings.warnings import list_unreached
 from failsim.judge.result import Standard
 from failsim.judge.verdict import Verdict
@@ -40,14 +41,15 @@ def with_warnings(checked: Check, work: CheckJob, default: RunResult) -> Check:
     verdicts = [run.verdict() for run in runs]
 
     # In another timing, a fault may have no effect only because an optional one came first.
-    notes = verdicts[0].scenario_notes
+    notes = excuse_faults(verdicts[0].scenario_notes, find_effective_steps(work, default))
+    unapplied = list_unapplied_choices(chain([default], _list_samples(work)))
     found = (note for verdict in verdicts for note in (*verdict.step_warnings, *verdict.outage_warnings))
     unreached = list_unreached(default.monitor, checked.not_reached)
     checked = replace(
         checked,
         assumed_settings=select_assumptions(*notes, *checked.assumed_settings),
         fault_notes=tuple(note for note in notes if note.code == INEFFECTIVE_FAULT),
-        run_warnings=(*select_warnings(*notes), *found, *checked.run_warnings, *unreached),
+        run_warnings=(*select_warnings(*notes), *found, *checked.run_warnings, *unreached, *unapplied),
     )
     return replace(checked, warning_examples=_find_warning_examples(checked, work, runs))
 

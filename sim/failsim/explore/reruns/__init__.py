@@ -10,6 +10,7 @@ or a cause. If a pass fails in a rerun of `list_order`, `slow_end` or `deciding`
     unmeasured        lists the durations that those two vary
     deciding          tries the alternatives of the assumed settings
     assumed_settings  lists those alternatives
+    idle              looks for a timing in which an ineffective fault or an unapplied choice has an effect
     chance            tries the other choices within one run
     dependencies      tries the other value of each engine setting
 

@@ -36,9 +36,11 @@ from failsim.history.events import (
 )
 from failsim.history.notes import summarize_names
 from failsim.json_types import Frozen
+from failsim.judge.findings.missed_limits import suggest_measuring
 from failsim.judge.wording import format_duration
 from failsim.registry import Value
 from failsim.scenario.model import Scenario
+from failsim.syntax.sequences import distinct
 
 DURATION_KEYS = _TIMES, MIGRATION_TIME = "timing", "timing.live_migration"
 NODE_BOOT = "timing.node_boot"
@@ -50,14 +52,18 @@ class AssumedSetting(Frozen):
     """`key`: that of its note. `assumed`: what is simulated. `setting`: what to write to settle it.
 
     `alternatives`: the cluster with each other value, by a phrase that starts a sentence.
-    `example`: a line that states it. There is none for a documented default, which casts no doubt on a pass.
+    `remedy`: the line that states it, and its place. A documented default has none, and casts no doubt on a pass.
     """
 
     key: str
     assumed: str
     setting: str
     alternatives: dict[str, ClusterPlan]
-    example: str = ""
+    remedy: str = ""
+
+
+def _suggest(line: str, place: str = "under 'cluster:'") -> str:
+    return f"Add the real value {place}, as in:  {line}"
 
 
 def list_assumed_settings(scenario: Scenario, events: Iterable[AnyEvent]) -> Iterator[AssumedSetting]:
@@ -71,7 +77,7 @@ def list_assumed_settings(scenario: Scenario, events: Iterable[AnyEvent]) -> Ite
         name = "NT 4.0 to Server 2003" if plan.is_nt4 else f"Server {plan.release}"
         others = {"On Server 2022": with_profile(replace(plan, release="2022"), Profile.WSFC)}
         yield AssumedSetting(
-            "release", f"the cluster runs {name}", "'release' under 'cluster:'", others, "release: 2022"
+            "release", f"the cluster runs {name}", "'release' under 'cluster:'", others, _suggest("release: 2022")
         )
 
     is_declared = plan.stated_quorum.model or (plan.stated_quorum.witness and plan.quorum.has_witness)
@@ -87,7 +93,9 @@ def list_assumed_settings(scenario: Scenario, events: Iterable[AnyEvent]) -> Ite
             "With 10 minutes": with_timing(plan, node_boot=10 * MINUTE),
             "With 30 seconds": with_timing(plan, node_boot=30 * SECOND),
         }
-        yield AssumedSetting(NODE_BOOT, assumed, "'node_boot' under 'timing:'", others, "timing: {node_boot: 2min}")
+        yield AssumedSetting(
+            NODE_BOOT, assumed, "'node_boot' under 'timing:'", others, _suggest("timing: {node_boot: 2min}")
+        )
 
     may_isolate = NodeState in seen and any(isolation_period(plan, group) for group in plan.groups)
     if may_isolate and plan.isolated_vms_run and "isolated_vms_run" not in dict(origin.settings):
@@ -95,7 +103,11 @@ def list_assumed_settings(scenario: Scenario, events: Iterable[AnyEvent]) -> Ite
         assumed = f"virtual machines keep running on an isolated node{pause}"
         others = {"If they stop": replace(plan, isolated_vms_run=False)}
         yield AssumedSetting(
-            "isolated_vms_run", assumed, "'isolated_vms_run' under 'cluster:'", others, "isolated_vms_run: true"
+            "isolated_vms_run",
+            assumed,
+            "'isolated_vms_run' under 'cluster:'",
+            others,
+            _suggest("isolated_vms_run: true"),
         )
 
     volumes = {plan.storage_of[name]: None for name, is_assumed in find_volume_users(plan).items() if is_assumed}
@@ -103,7 +115,11 @@ def list_assumed_settings(scenario: Scenario, events: Iterable[AnyEvent]) -> Ite
         assumed = f"the virtual machines on {summarize_names(list(volumes))} are on a Cluster Shared Volume"
         others = {"On a file share": without_volumes(plan, volumes)}
         yield AssumedSetting(
-            SHARED_VOLUME.key, assumed, "'shared_volume' in the entry of 'storage:'", others, "shared_volume: true"
+            SHARED_VOLUME.key,
+            assumed,
+            "'shared_volume' in the entry of 'storage:'",
+            others,
+            _suggest("shared_volume: true", "to that entry of 'storage:'"),
         )
 
     yield from _list_assumed_parameters(plan, seen)
@@ -111,7 +127,7 @@ def list_assumed_settings(scenario: Scenario, events: Iterable[AnyEvent]) -> Ite
     yield from _list_migration_times(plan, seen)
     # A scenario that demonstrates a loss has chosen its times for that, and promises nothing.
     shows_loss = any(not any(fate.survives for fate in each.fates) for each in scenario.expect.writes.values())
-    if not (scenario.has_regression_limits or shows_loss):
+    if not (scenario.has_regression_limits or scenario.recorded or shows_loss):  # a recording waits for the cluster
         yield from _list_slow_times(plan, events)
 
 
@@ -124,7 +140,11 @@ def _list_hang_cures(plan: ClusterPlan, events: Iterable[AnyEvent]) -> Iterator[
         others = {"If it takes a reboot": replace(plan, resources=plan.resources | lasting)}
         assumed = f"a restart of {summarize_names(list(lasting))} ends its hang"
         yield AssumedSetting(
-            "restart_ends_hang", assumed, "'restart_ends_hang' under the resource", others, "restart_ends_hang: true"
+            "restart_ends_hang",
+            assumed,
+            "'restart_ends_hang' under the resource",
+            others,
+            _suggest(f"resources: {{{unstated[0].name}: {{restart_ends_hang: true}}}}", "to the role"),
         )
 
 
@@ -139,7 +159,7 @@ def _list_slow_times(plan: ClusterPlan, events: Iterable[AnyEvent]) -> Iterator[
         setting = f"'{START}' and '{STOP}' under the resource's 'timing:'"
         # With this key, it replaces the general note on default durations.
         yield AssumedSetting(
-            _TIMES, "unmeasured starts and stops are quick", setting, others, f"timing: {{{START}: 15s, {STOP}: 5s}}"
+            _TIMES, "unmeasured starts and stops are quick", setting, others, suggest_measuring(distinct(used))
         )
 
 
@@ -152,7 +172,11 @@ def _list_migration_times(plan: ClusterPlan, seen: set[object]) -> Iterator[Assu
             "With 1 second": with_timing(plan, live_migration=SECOND),
         }
         yield AssumedSetting(
-            MIGRATION_TIME, assumed, "'live_migration' under 'timing:'", others, "timing: {live_migration: 30s}"
+            MIGRATION_TIME,
+            assumed,
+            "'live_migration' under 'timing:'",
+            others,
+            _suggest("timing: {live_migration: 30s}"),
         )
 
     if plan.since("2012 R2") and "protected_network" not in plan.timing.stated and ClientAccess in seen:
@@ -197,7 +221,7 @@ def _vary_witness(plan: ClusterPlan) -> AssumedSetting:
         f"the cluster has {witness}",
         "'model' under 'quorum:'",
         {phrase: other},
-        f"quorum: {plan.quorum.model}",
+        _suggest(f"quorum: {{model: {plan.quorum.model}}}"),
     )
 
 
@@ -224,7 +248,8 @@ def _list_assumed_parameters(plan: ClusterPlan, seen: set[object]) -> Iterator[A
     if addresses and seen & _SILENT_FAULTS:
         values = {f"If it needs only {network}": Value.sz(network) for network in plan.client_networks}
         setting = _vary_parameter(plan, "parameters.Network", "{} needs every client network", addresses, values)
-        yield replace(setting, example=f"parameters: {{Network: {plan.client_networks[0]}}}")
+        line = f"resources: {{{addresses[0]}: {{parameters: {{Network: {plan.client_networks[0]}}}}}}}"
+        yield replace(setting, remedy=_suggest(line, "to the role"))
 
 
 def _vary_parameter(

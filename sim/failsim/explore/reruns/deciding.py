@@ -32,6 +32,7 @@ from failsim.explore.runs.job import Job, Timing
 from failsim.explore.runs.rerun import RunResult
 from failsim.explore.runs.token import decode_token
 from failsim.history.notes import ASSUMED_SETTING, ScenarioNote, ScenarioNotes, make_note
+from failsim.history.run_facts import Ending
 from failsim.judge.failures.failure import Subject
 from failsim.judge.outages.estimate import Estimate
 from failsim.judge.result import Standard
@@ -114,7 +115,7 @@ def find_deciding(
     untested = _find_untested(scenario, stated)
     notes = {note.key: note.with_parts(short=note.parts.statement) for note in used if note.key in untested}
     for setting in list_assumed_settings(scenario, (event for run in stated for event in run.history)):
-        comparison = compare_slower if setting.key in (*DURATION_KEYS, NODE_BOOT) else compare
+        comparison = compare_slower if scenario.recorded or setting.key in (*DURATION_KEYS, NODE_BOOT) else compare
         if setting.key not in skipped and (effect := _find_effect(setting, comparison)):
             notes[setting.key] = _make_note(setting, effect)
 
@@ -124,10 +125,8 @@ def find_deciding(
 def _make_note(setting: AssumedSetting, effect: Effect) -> ScenarioNote:
     statement = f"{setting.assumed}. {effect.text}."
     parts = NoteParts(Label.ASSUMED, statement, short=statement, fix=f"Set {setting.setting}.")
-    if effect.breaks_pass and setting.example:
-        parts = parts._replace(
-            fix=f"Set {setting.setting} to the real value, as in:  {setting.example}", weight=Weight.DOUBT
-        )
+    if effect.breaks_pass and setting.remedy:
+        parts = parts._replace(fix=setting.remedy, weight=Weight.DOUBT)
     return make_note(ASSUMED_SETTING, setting.key, parts)
 
 
@@ -206,7 +205,13 @@ def _compare_verdicts(stated: Sequence[Verdict], others: Sequence[Verdict], scop
         return Effect(f"the run ends before {end.unfinished[0]} completes")
     lines = [failure.general if failure.subject is Subject.ROLES else str(failure) for failure in after.failed]
     text = describe_outcome([describe_failure(after, line) for line in lines or after.failure_lines])
-    return Effect(text, breaks_pass=_rank(before) is True)
+    return Effect(text, breaks_pass=_rank(before) is True and not _may_have_waited(after))
+
+
+def _may_have_waited(run: Verdict) -> bool:
+    """Whether a recording fails only in what its test could have avoided by waiting for the cluster."""
+    has_failed_role = run.outage_warnings or any(failure not in run.untimed_failed for failure in run.failed)
+    return run.monitor.run_setup.ending is Ending.RECORDED and not has_failed_role
 
 
 def _compare_endings(stated: Sequence[Verdict], others: Sequence[Verdict], scope: str) -> str:

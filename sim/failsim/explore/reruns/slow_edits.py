@@ -22,14 +22,26 @@ from failsim.explore.runs.deadline import OutOfTimeError, require_time
 from failsim.explore.runs.job import Job
 from failsim.history import events
 from failsim.history.fates import Fate
-from failsim.history.notes import SLOW_EDIT, UNMEASURED_DURATION, ScenarioNote, make_warning, summarize_names
+from failsim.history.notes import (
+    SLOW_EDIT,
+    UNCHECKED_LOSS,
+    UNMEASURED_DURATION,
+    ScenarioNote,
+    make_warning,
+    select_warnings,
+    suggest_acceptance,
+    summarize_names,
+)
 from failsim.judge.failures.failure import Subject
+from failsim.judge.findings.missed_limits import suggest_measuring
 from failsim.judge.outages.estimate import Unmeasured
 from failsim.judge.shown_failures import is_detail
 from failsim.judge.verdict import Verdict
-from failsim.judge.wording import format_duration, format_elapsed, join_with_and
+from failsim.judge.wording import format_duration, format_elapsed
 from failsim.judge.write_verdicts import WriteVerdict
 from failsim.scenario.model import Scenario
+from failsim.syntax.note_wording import Weight
+from failsim.syntax.sequences import distinct
 
 STEPS = 64
 """The durations are bisected down to this fraction of their ranges."""
@@ -47,9 +59,9 @@ class SlowRun(NamedTuple):
 
 
 def expects_edits(scenario: Scenario) -> bool:
-    """Whether an edit is tested. A recording has waited for the cluster, and a procedure has its own slow runs."""
+    """Whether an edit is judged. A recording has waited for the cluster, and a procedure has its own slow runs."""
     expect = scenario.expect
-    is_expected = expect.changes is not None or expect.writes or expect.registry
+    is_expected = expect.changes is not None or expect.writes or expect.registry or not scenario.is_in_suite
     is_plain = scenario.case is None and not (scenario.recorded or scenario.applications)
     return bool(is_expected and is_plain and any(step.may_write for step in scenario.steps))
 
@@ -80,7 +92,7 @@ def warn_of_slow_loss(
             return [_warn(job, *losing)] if losing else []
     except (RunError, OutOfTimeError) as error:
         text = f"the edits were not tested with slow starts and stops, which you have not measured: {error}."
-        return [make_warning(UNMEASURED_DURATION, SLOW_EDIT, text)]
+        return [make_warning(UNMEASURED_DURATION, SLOW_EDIT, text).with_parts(fix=suggest_measuring(()))]
 
 
 def _list_suspects(
@@ -137,12 +149,14 @@ def _locate_edits(run: Verdict) -> list[int]:
 
 
 def _find_loss(run: Verdict) -> WriteVerdict | None:
-    """Return a write that fails an expectation, preferably a lost one. One that is pending only needs a longer run."""
+    """Return a write that fails the run, preferably a lost one. One that is pending only needs a longer run."""
     failed = {failure.name for failure in run.failed if failure.subject is Subject.WRITES}
     has_wrong_value = any(failure.subject is Subject.REGISTRY for failure in run.failed)
-    writes = [
-        each for each in run.writes if run.name_source(each.id) in failed or (has_wrong_value and not each.survives)
-    ]
+    unexpected = select_warnings(*run.scenario_notes, *run.loss_warnings)
+    has_loss = has_wrong_value or any(
+        note.code == UNCHECKED_LOSS and note.weight is Weight.FAILURE for note in unexpected
+    )
+    writes = [each for each in run.writes if run.name_source(each.id) in failed or (has_loss and not each.survives)]
     worst = min(writes, key=lambda write: (write.survives, is_detail(write)), default=None)
     return None if worst and worst.fate is Fate.PENDING else worst
 
@@ -158,16 +172,19 @@ def _warn(job: Job, source: ChoiceSource, durations: Durations) -> ScenarioNote:
                 durations = faster
                 slow = [each for each in slow if each not in group]
 
-    write = _find_loss(_run(job, source, durations))
+    run = _run(job, source, durations)
+    write = _find_loss(run)
     assert write is not None
     conditions = [
         f"{each.resource} takes {format_duration(durations[each], exact=True)} {_ACTIONS[each.timer]}" for each in slow
     ]
-    timers = join_with_and(sorted({f"'{each.timer}'" for each in slow}, reverse=True))
     condition = summarize_names(conditions) or "live migrations queue"
-    advice = "Measure" if write.survives else "Make the change on the owner while its role is online, or measure"
-    text = (
-        f"{write.name} at {format_elapsed(write.at)} is {write.fate} if {condition}, which you have not measured. "
-        f"{advice} that, and set {timers or 'it'} under 'timing:'."
-    )
-    return make_warning(UNMEASURED_DURATION, SLOW_EDIT, text)
+    text = f"{write.name} at {format_elapsed(write.at)} is {write.fate} if {condition}, which you have not measured."
+
+    # Another duration could lose it instead, so the line states all that the run uses.
+    fix = suggest_measuring(distinct(use.duration for use in list_uses(job.scenario.cluster, run.history)))
+    if not slow:
+        fix = suggest_acceptance(UNMEASURED_DURATION)
+    if not write.survives:
+        fix = f"The change is safe on the owner while its role is online. {fix}"
+    return make_warning(UNMEASURED_DURATION, SLOW_EDIT, text).with_parts(fix=fix)

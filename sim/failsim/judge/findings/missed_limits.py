@@ -1,15 +1,19 @@
 """The warning for the user's limits that hold as simulated, but not with slow starts, stops or live migrations."""
 
+import re
 from collections.abc import Mapping, Sequence
 from typing import NamedTuple
 
 from failsim.declarations.durations import LIVE_MIGRATION, START, STOP
-from failsim.history.notes import UNMEASURED_DURATION, ScenarioNote, make_warning
+from failsim.history.notes import UNMEASURED_DURATION, ScenarioNote, make_warning, suggest_acceptance
 from failsim.judge.outages.estimate import DowntimeRange, Unmeasured
 from failsim.judge.outages.estimate_wording import format_range
 from failsim.judge.wording import format_count, format_duration, join_with_and
+from failsim.syntax.sequences import distinct, group_by
 
 _MAX_NAMED = 4
+_MAX_LISTED_RESOURCES = 2
+_EXAMPLE_TIMES = {START: "1s", STOP: "1s", LIVE_MIGRATION: "10s"}
 
 
 class Limit(NamedTuple):
@@ -47,14 +51,30 @@ def warn_of_missed_limits(
         sentences.append(f"The same applies to {format_count(len(others), 'other limit')}")
 
     if budget:
-        timers = join_with_and(sorted({f"'{each.timer}'" for each in budget.durations}, reverse=True))
         fix = f"{'Each' if others else 'It'} holds if {describe_budget(budget)}. "
-        fix += f"Measure that (Measure-Command or 'failsim import'), and set {timers} under 'timing:'."
-    elif error:
-        fix = f"With slow times, the result is unknown: {error}."
+        fix += suggest_measuring(budget.durations, budget.length)
+    elif is_queued:
+        fix = f"Raise the limit. {suggest_acceptance(UNMEASURED_DURATION)}"
     else:
-        fix = "Raise the limit, or state measured times under 'timing:'."
+        fix = f"With slow times, the result is unknown: {error}. " if error else ""
+        fix += suggest_measuring(())
     return make_warning(UNMEASURED_DURATION, subject, ". ".join(sentences) + ".").with_parts(fix=fix)
+
+
+def suggest_measuring(durations: Sequence[Unmeasured], length: int = 0) -> str:
+    """Return the line that states these durations, or else all starts and stops. `length`: its example value."""
+    by_resource = group_by(durations, lambda each: each.resource)
+    timers = distinct(each.timer for each in durations) or (START, STOP)
+    if not 0 < len(by_resource) <= _MAX_LISTED_RESOURCES or LIVE_MIGRATION in timers:
+        times = ", ".join(f"{timer}: {_EXAMPLE_TIMES[timer]}" for timer in timers)
+        return f"Measure the real times, and add the longest under 'cluster:', as in:  timing: {{{times}}}"
+
+    entries = []
+    for name, own in by_resource.items():
+        times = ", ".join(f"{each.timer}: {(length or each.usual) / 1e6:g}s" for each in own)
+        key = name if re.fullmatch(r"[A-Za-z][\w .()-]*", name) else "'" + name.replace("'", "''") + "'"
+        entries.append(f"{key}: {{timing: {{{times}}}}}")
+    return f"Measure the real times, and add them to the role, as in:  resources: {{{', '.join(entries)}}}"
 
 
 def describe_budget(budget: Budget) -> str:

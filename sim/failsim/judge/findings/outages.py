@@ -14,9 +14,6 @@ from failsim.judge.tracking.monitor import Monitor
 from failsim.syntax.note_wording import Weight
 from failsim.syntax.sequences import select_instances
 
-_LASTING = (OutageCause.QUORUM_LOST, OutageCause.NO_OWNER, OutageCause.RESTART_LIMIT)
-"""The causes that say why an outage continues. With any other, a recovery may be under way."""
-
 
 def list_unexpected_outages(
     history: Sequence[AnyEvent], monitor: Monitor, derive_availability: Callable[[], Availability]
@@ -25,6 +22,8 @@ def list_unexpected_outages(
     observed = monitor.observed
     if ending is Ending.UNJUDGED or monitor.is_final_state_unknown:
         return
+    if monitor.facts.unanalyzed:
+        return  # that command may bring the role back, and the result is inconclusive anyway
     if observed and all(map(observed.serves_clients, observed.counting)):
         return  # spares most runs the cost of explaining their outages
 
@@ -36,11 +35,12 @@ def list_unexpected_outages(
         if _is_intended(outage) or any(covers_outage(each, name, monitor.begin) for each in expectations):
             continue
         intended = f"If that is intended, add:  expect: {{roles: {{{name}: {{online: false}}}}}}"
-        if ending is Ending.SETTLED or outage.cause in _LASTING:
+        if not monitor.facts.is_recovering or outage.cause is OutageCause.RESTART_LIMIT:
             yield make_warning(UNCHECKED_OUTAGE, name, f"{name} stays down.").with_parts(advice=intended)
         elif ending is Ending.STATED:
-            statement = f"{name} is still down when the run ends. Raise 'until' to see whether it comes back."
-            yield make_warning(UNCHECKED_OUTAGE, name, statement, weight=Weight.DOUBT).with_parts(advice=intended)
+            statement = f"{name} is still down when the run ends."
+            doubt = make_warning(UNCHECKED_OUTAGE, name, statement, weight=Weight.DOUBT)
+            yield doubt.with_parts(advice=f"Remove 'until' to see whether it comes back. {intended}")
 
 
 def covers_outage(expect: Expect, role: str, begin: events.Begin) -> bool:

@@ -7,7 +7,7 @@ from itertools import chain
 from typing import NamedTuple
 
 from failsim.history import events
-from failsim.history.account import Entry, find_suppression
+from failsim.history.account import NO_ELEMENTS, STOPPED, Entry, Status, find_suppression
 from failsim.history.events import AnyEvent, Begin, Checkpoint, Command
 from failsim.history.expect import Expect, Invariant
 from failsim.history.fates import Fate, all_survive
@@ -173,22 +173,31 @@ REJECTED_STEP_ADVICE = f"{_IF_INTENDED} {_IF_TOLERATED}"
 
 
 def list_failed_steps(monitor: Monitor) -> Iterator[ScenarioNote]:
-    """Yield a warning for each rejected command and script error that nothing handles, expects or already reports."""
+    """Yield a warning for each rejected command and script error that nothing handles, expects or already reports.
+
+    After a command that was not analyzed, the error may be the simulation's, so it is only a doubt.
+    """
+    for step, warning in _list_step_errors(monitor):
+        unanalyzed = monitor.entries(Status.UNRESOLVED) if monitor.facts.unanalyzed else ()
+        may_follow = any(0 < entry.step <= step and entry.code not in (STOPPED, NO_ELEMENTS) for entry in unanalyzed)
+        yield warning.with_parts(weight=Weight.DOUBT) if may_follow else warning
+
+
+def _list_step_errors(monitor: Monitor) -> Iterator[tuple[int, ScenarioNote]]:
     for number, error in monitor.refused.items():
         command = monitor.commands[number]
         if error.number != Win32.IO_PENDING.value and not _is_accounted_for(monitor, command):
-            yield _warn_of_rejection(
-                monitor, command.step, f"'{command.text}' failed with", f"{error.name} ({error.number})"
-            )
+            problem = f"'{command.text}' failed with"
+            yield command.step, _warn_of_rejection(monitor, command.step, problem, f"{error.name} ({error.number})")
 
     for number, text, output in () if monitor.is_disturbed else sorted(monitor.facts.shown_errors):
         if number not in dict(monitor.facts.script_errors):
-            yield _warn_of_rejection(monitor, number, f"'{text}' failed: {output.removesuffix('.')}.")
+            yield number, _warn_of_rejection(monitor, number, f"'{text}' failed: {output.removesuffix('.')}.")
 
     for number, why in monitor.facts.script_errors:
         rejected = (monitor.commands[each] for each in monitor.refused)
         if not any(command.step == number and _is_expected(monitor, command) for command in rejected):
-            yield _warn_of_script_error(monitor, number, why)
+            yield number, _warn_of_script_error(monitor, number, why)
 
 
 def _warn_of_rejection(monitor: Monitor, step: int, problem: str, error: str = "") -> ScenarioNote:

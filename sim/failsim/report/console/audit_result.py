@@ -1,5 +1,7 @@
 """Prints an audit in the terminal: each finding with its explanation and fix."""
 
+from collections.abc import Iterator
+
 from rich.console import Console
 
 from failsim.declarations.risks import Urgency
@@ -63,19 +65,20 @@ def decide_audit_result(audit: Audit) -> tuple[bool | None, str]:
         parts.append(f"{format_count(len(audit.baselined), 'finding')} in the baseline")
     if audit.fixed:
         parts.append(f"{len(audit.fixed):,} fixed")
-    return audit.passed, "; ".join(parts) + _describe_risks(audit) + "."
+    return audit.passed, "; ".join((*_describe_risks(audit), *parts)) + "."
 
 
-def _describe_risks(audit: Audit) -> str:
-    """The end of the last line, so that a cluster with a current fault never gets a plain PASS."""
-    urgencies = [risk.urgency for risk in audit.risks if risk.fails_strict]
-    counts = {"current fault": urgencies.count(Urgency.NOW)}
-    if audit.is_strict:
-        counts |= {"risk": urgencies.count(Urgency.ONE_FAULT), "gap": len(audit.unreviewed)}
-    found = join_with_and([format_count(count, noun) for noun, count in counts.items() if count])
-    return (
-        found and f", {'but' if audit.has_keys and not audit.findings else 'and'} the review found {found} (see above)"
-    )
+def _describe_risks(audit: Audit) -> Iterator[str]:
+    """Yield the clause for the faults and risks that count against the result."""
+    urgencies = [risk.urgency for risk in audit.risks if audit.fails(risk)]
+    counts = {
+        "current fault": urgencies.count(Urgency.NOW),
+        "risk": urgencies.count(Urgency.ONE_FAULT),
+        "gap": len(audit.unreviewed) if audit.is_strict else 0,
+    }
+    if found := join_with_and([format_count(count, noun) for noun, count in counts.items() if count]):
+        rules = distinct(risk.rule for risk in audit.risks if audit.fails(risk))
+        yield f"the review found {found}" + (f" ({', '.join(rules)})" if rules else "")
 
 
 def list_unchecked_items(audit: Audit) -> list[str]:

@@ -10,6 +10,7 @@ from failsim.cluster.plan import ResourcePlan
 from failsim.declarations.resource_types import ResourceType
 from failsim.declarations.type_specs import WITHOUT_SETTINGS
 from failsim.syntax.graphs import find_reachable
+from failsim.syntax.note_wording import Weight
 from failsim.syntax.yaml_document import YamlNode, quoted
 
 _AGENT_TYPES = (ResourceType.SQL_SERVER_AGENT, ResourceType.SQL_SERVER_AGENT_7_0)
@@ -39,7 +40,9 @@ def find_auxiliary(members: YamlNode, resources: dict[str, ResourcePlan]) -> set
                 if others
                 else "its role has no resource that is needed"
             )
-            mark.warn(f"{name}.auxiliary", f"{quoted(name)} is not auxiliary, because {why}; remove 'auxiliary'")
+            mark.warn(
+                f"{name}.auxiliary", f"{quoted(name)} is not auxiliary, because {why}; remove 'auxiliary'", Weight.NOTE
+            )
     return set(members.value) - needed
 
 

@@ -21,7 +21,7 @@ def check_case_names(item: YamlNode | None) -> None:
         kind = "".join(name.partition("/")[:2])
         if kind not in known:
             hint = suggest_closest(kind, known)
-            answer.warn("cases", f"{quoted(name)} under 'cases' is unknown and is ignored{hint or '; remove it'}")
+            answer.warn("cases", f"{quoted(name)} under 'cases' is unknown{hint or '; remove it'}")
         elif kind in answers and answer.value not in answers[kind]:
             fix = f"write {join_with_or(map(quoted, answers[kind]))}"
             answer.warn("cases", f"{quoted(answer.value)} is not a valid answer for {quoted(name)}; {fix}")

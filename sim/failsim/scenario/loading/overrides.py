@@ -63,7 +63,7 @@ def _explain_kept_model(name: object, plan: ClusterPlan) -> str:
     if name is None and plan.quorum.has_witness:
         return f"null removes only the witness's name, and {kept}; to remove the witness, write 'witness: none'"
     if plan.quorum.model.is_share and "disk" in str(name).lower() and "\\" not in str(name):
-        return f"{quoted(name)} is read as a name, and {kept}; for a disk witness, add 'model: {Model.NODE_AND_DISK}'"
+        return f"{quoted(name)} looks like a disk, but {kept}; for a disk witness, add 'model: {Model.NODE_AND_DISK}'"
     return ""
 
 
@@ -95,7 +95,7 @@ def _replace_witness(base: YamlNode, override: YamlNode, plan: ClusterPlan) -> N
                 entry.value = "witness"
                 if is_still_disk:  # another disk is probably on the same storage
                     continue
-                problem = f"the new witness fails with {quoted(place)}, like the cluster file's witness"
+                problem = f"the cluster file's witness fails with {quoted(place)}, but the new one may not"
                 members.warn("quorum.witness", f"{problem}; override that list, with or without 'witness'")
 
 

@@ -12,6 +12,7 @@ from failsim.scenario.loading.cluster import cluster
 from failsim.scenario.loading.role_builder import get_section
 from failsim.scenario.loading.source import Source, alike
 from failsim.scenario.synonyms import fold
+from failsim.syntax.note_wording import Weight
 from failsim.syntax.yaml_document import InputWarning, ScenarioError, YamlNode, merge_nodes, quoted, to_yaml_node
 
 
@@ -40,7 +41,7 @@ def load_with_pasted_owners(source: Source, section: YamlNode) -> tuple[YamlNode
 
 
 def _conflict(key: str, place: YamlNode | ScenarioError, problem: str) -> InputWarning:
-    return InputWarning(key, place.line, problem, is_invalid=True, column=place.column)
+    return InputWarning(key, place.line, problem, weight=Weight.FAILURE, column=place.column)
 
 
 def _list_conflicts(name: str, role: YamlNode, plan: ClusterPlan) -> Iterator[InputWarning]:

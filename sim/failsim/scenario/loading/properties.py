@@ -20,6 +20,7 @@ from failsim.history.names import NodeNames
 from failsim.registry import Value
 from failsim.scenario.loading.source import NO_SETTINGS, Source, alike, describe_duplicate, get_mapping_items, get_value
 from failsim.scenario.property_spelling import KEYS, SIMULATED, describe_misplaced, list_names
+from failsim.syntax.note_wording import Weight
 from failsim.syntax.yaml_document import YamlNode, quoted, suggest_closest
 
 _RESOURCE_PROPERTIES = SIMULATED[ObjectKind.RESOURCE] | SIMULATED[ObjectKind.PRIVATE]
@@ -50,7 +51,7 @@ def load_properties(source: Source, section: YamlNode | None, kind: ObjectKind) 
         assert section is not None
         if name in _LENIENT and not (isinstance(item.value, int) and 0 <= item.value <= NEVER):
             if item.value is not None:
-                item.warn(f"properties.{name}", f"{name} must be {_LENIENT[name]}", is_invalid=True)
+                item.warn(f"properties.{name}", f"{name} must be {_LENIENT[name]}", Weight.FAILURE)
         elif name in known:
             is_unset = (item.value, known[name]) in ((None, "text"), (None, "list"), ([], "text"))
             if not is_unset and not (name in _ZERO_IS_DEFAULT and item.value == 0):
@@ -116,9 +117,9 @@ def spell_replica_modes(properties: dict[str, Value], item: YamlNode, nodes: Nod
         node = find_name(replica, nodes)
         if MODES.get(mode) != name:
             allowed = " or ".join(each for each in MODES if MODES[each] == name)
-            value.warn(f"parameters.{typed}", f"{quoted(typed)} is ignored; set it to {allowed}")
+            value.warn(f"parameters.{typed}", f"{quoted(typed)} has an invalid value; set it to {allowed}")
         elif replica and node is None:
-            value.warn(f"parameters.{typed}", f"{quoted(typed)} is ignored; name one of the cluster's nodes")
+            value.warn(f"parameters.{typed}", f"{quoted(typed)} has an unknown node; name one of the cluster's nodes")
         else:
             stored = mode_property(name, node) if node else name
             if stored != typed:
@@ -183,7 +184,7 @@ def _with_votes(source: Source, cluster: YamlNode, nodes: list[tuple[str, YamlNo
             if without_vote == plan.nodes:
                 raise source.fail(weight, "at least one node must have a vote; set its NodeWeight to 1")
             if (voteless := stated.get("without_vote")) and node not in plan.stated_quorum.without_vote:
-                voteless.warn("quorum.without_vote", f"{node} has no vote either, because its NodeWeight is 0; {fix}")
+                voteless.warn("quorum.without_vote", f"'without_vote' omits {node}, but its NodeWeight is 0; {fix}")
             quorum = replace(quorum, without_vote=without_vote)
 
     if dynamic := section.get("DynamicQuorum"):
@@ -197,7 +198,7 @@ def _with_votes(source: Source, cluster: YamlNode, nodes: list[tuple[str, YamlNo
         require_agreement(lower, "lower_priority", agrees=quorum.lower_priority in (None, first_to_yield))
         quorum = replace(quorum, lower_priority=first_to_yield)
     elif lower and (named := stated.get("lower_priority")):
-        named.warn("quorum.lower_priority", f"LowerQuorumPriorityNodeId is 0, but 'lower_priority' applies; {fix}")
+        named.warn("quorum.lower_priority", f"'lower_priority' names a node, but LowerQuorumPriorityNodeId is 0; {fix}")
     return quorum
 
 

@@ -89,7 +89,7 @@ class RoleBuilder:
         if is_guess and others[1:] and kind == ResourceType.GENERIC_SERVICE:
             self.entry.warn(
                 name,
-                f"any of {', '.join(others)} could be the service {identity}, so another resource is generated; "
+                f"any of {', '.join(others)} could be the service {identity}; "
                 "give each its 'ServiceName' under 'parameters'",
             )
             others = []

@@ -46,7 +46,7 @@ def expand_roles(source: Source, cluster: YamlNode) -> YamlNode:
                 if role.is_untyped(each) and not find_name(each, role.resources):
                     role.entry.warn(
                         f"resources.{each}",
-                        f"{quoted(each)} is read as an additional Generic Service; give it a 'type', or use the name "
+                        f"{quoted(each)} can be a new resource or a generated one; give it a 'type', or use the name "
                         f"of a generated resource: {', '.join(role.resources)}",
                     )
             generated[name] = role.finish()
@@ -106,7 +106,7 @@ def _add_resources(role: RoleBuilder, name: str, taken: tuple[str, ...]) -> str:
         entry[key] = stated.value[key]
     for timer in get_section(stated, "timing").value:
         if timer in get_section(stated, "resources", main, "timing").value:
-            problem = f"the '{timer}' of {quoted(main)} overrides that of its role"
+            problem = f"both {quoted(main)} and its role set '{timer}'"
             role.entry.warn(f"{name}.timing.{timer}", f"{problem}; set it only under 'resources'")
     return str(main)
 

@@ -80,7 +80,7 @@ def expand_sql_server(
         if sql.availability_group:
             owner = _add_replicas(role, declared, nodes)
         if owner and (used := get_value(role.stated, "owner")) and not alike(used, owner["owner"].value):
-            role.entry.warn("owner", f"the role's own 'owner', {used}, overrides that of 'sql_server'; set only one")
+            role.entry.warn("owner", f"the role's own 'owner', {used}, differs from that of 'sql_server'; set only one")
         if not (owner or role.stated.get("preferred_owners")) and (possible := item.get("possible_owners")):
             owner = {"owner": possible.value[0]}
         groups[sql.group] = role.finish(**owner)
@@ -92,7 +92,7 @@ def expand_sql_server(
         if unlisted and len(listed) > 1 and not _names_instance(item, nodes):
             groups[sql.group].warn(
                 f"replicas.{sql.group}",
-                f"'replicas' omits {unlisted}, but every node is simulated as a replica of {sql.group}; list each "
+                f"'replicas' omits {unlisted}, which may or may not have a replica of {sql.group}; list each "
                 "node, with 'commit: asynchronous' if it has no replica, so that only a forced failover can use it",
             )
 
@@ -100,7 +100,7 @@ def expand_sql_server(
     for name, settings in get_mapping_items(cluster.get("groups")):
         is_empty = {"resources", "type", "service", "disks"}.isdisjoint(settings.keys)
         if is_empty and not find_name(name, groups) and suggest_closest(name, [*groups, "SQL Server"]):
-            problem = f"{quoted(name)} is read as another role, without resources"
+            problem = f"{quoted(name)} can be another role without resources, or a misspelling"
             groups[sql.group].warn(name, f"{problem}; 'sql_server' generates {', '.join(groups)}")
 
     generated: dict[str, object] = {"groups": groups}

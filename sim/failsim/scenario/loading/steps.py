@@ -29,7 +29,7 @@ from failsim.history.names import ResourceNames, RoleNames
 from failsim.registry import HiveError, KeyTree, read_hive, upcase
 from failsim.registry.reg_text import RegFile
 from failsim.scenario import script_loader as scripts
-from failsim.scenario.ambiguities import STOPS_LOCAL_NODE
+from failsim.scenario.ambiguities import IF_EXACT, STOPS_LOCAL_NODE
 from failsim.scenario.fault_hints import ONE_NODE, find_guess, suggest_step
 from failsim.scenario.loading.expectations import expect
 from failsim.scenario.loading.faults import PARAMETERS, copy_for_each, fault
@@ -347,7 +347,7 @@ class StepLoader:
                 raise self._source.fail(line, "the prompt changes the node; start a new step with this command")
             has_unnamed |= node is None
         if named and has_unnamed and (role := self._load_role(item.get("on"))):
-            problem = f"a prompt names {named}, so all lines of the step run there, and not on the owner of {role}"
+            problem = f"a prompt names {named}, but the step's other lines are for the owner of {role}"
             item.warn("do", f"{problem}; start a new step at that prompt, or remove the prompt")
         return _Lines(lines, named)
 
@@ -439,8 +439,8 @@ class StepLoader:
         commands = tuple(self._parse_command(line, get_value(item, "view", 64)) for line in lines.items)
         for command in commands:
             if command.shell is not Shell.POWERSHELL and (variable := _VARIABLE.search(command.text)):
-                problem = f"{quoted(variable[1] or variable[2])} is used as written, and not expanded"
-                item.warn("do", f"{problem}; if it is a variable, write its value or use a 'script' step")
+                problem = f"{quoted(variable[1] or variable[2])} can be a variable or plain text"
+                item.warn("do", f"{problem}; for a variable, write its value or use a 'script' step. {IF_EXACT}")
 
         if app is None:
             role = self._load_role(on)
@@ -566,10 +566,10 @@ def _warn_of_lost_meaning(item: YamlNode, lines: _Lines, lowered: _Lines) -> Non
     """Warn where plain commands differ from their PowerShell lines. As a script, the step might no longer load."""
     typed = [text for text in lines.texts if scripts.detect_shell(text) == "powershell"]
     if len(lowered.items) > 1 and any(map(_STOPS_AT_ERROR.search, typed)):
-        problem = "the error action 'Stop' is ignored, so the later commands run even if one fails"
+        problem = "the error action 'Stop' does not stop the later commands of a 'do' step"
         item.warn("do", f"{problem}; to stop at an error, use a 'script' step")
     if any(map(_EMPTY_ARGUMENT.search, typed)):
-        problem = "reg gets the empty argument here, but Windows PowerShell 5.1 drops it"
+        problem = "PowerShell 7 passes the empty argument to reg, but Windows PowerShell 5.1 drops it"
         item.warn("do", f"{problem}; use a cmdlet such as Set-ItemProperty")
 
 

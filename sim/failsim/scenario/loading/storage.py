@@ -58,7 +58,7 @@ def _with_modes(source: Source, item: YamlNode | None, storage: StoragePlan, pla
         if item and item.value == "synchronous" and copies[1:] and not voters.issuperset(copies):
             example = ", ".join(f"{site}: {'' if site in voters else 'a'}synchronous" for site in copies)
             fix = f"give each copy its mode, as in {{{example}}}"
-            item.warn("replication", f"even the copy in a site without votes counts as current; {fix}")
+            item.warn("replication", f"'synchronous' may or may not include the copy in a site without votes; {fix}")
         return replace(storage, replication=item and item.value)
 
     modes = {site: mode.value for site, mode in source.known_keys(item, storage.sites, "site")}
