@@ -26,7 +26,7 @@ def scenario(*steps: Step, owner: str = "A", replicas: object = MODES, **more: o
     server = {"version": 2022, "availability_group": "Pay", "automatic_failover": True, "owner": owner}
     cluster = {"release": 2022, "nodes": list("ABCD"), "quorum": {"model": "CloudWitness", "witness": "store"}}
     return {
-        "cluster": {**cluster, "sql_server": {**server, "replicas": {"A": {}, "B": {}, **replicas}}, **more},
+        "cluster": {**cluster, "sql_server": {**server, "replicas": {node: {} for node in "ABCD"} | replicas}, **more},
         "steps": [{"at": f"{5 * number}min", **step} for number, step in enumerate(steps, 1)],
         "expect": {"roles": {"Pay": {"online": True}}},
     }
