@@ -17,6 +17,7 @@ from typing import Any
 import api_reference
 import command_reference
 import scenario_index
+from failsim.cli.explain import WARNING_EFFECTS
 from failsim.cluster.profile import GENERATIONS
 from failsim.commands import catalog, cluster_exe, reg_exe, side_effects
 from failsim.commands.argument_rules import ALWAYS
@@ -26,6 +27,7 @@ from failsim.declarations.durations import MIGRATION, SECOND, Duration
 from failsim.declarations.faults import FAULT_SPECS, FaultKind
 from failsim.declarations.type_specs import OTHER_TYPES, TYPE_SPECS
 from failsim.history import events
+from failsim.history.notes import WARNING_CODES
 from failsim.judge import rule_ids
 from failsim.report import fidelity
 from failsim.report.console import profile
@@ -348,9 +350,14 @@ def rules() -> str:
     for level, (heading, effect) in LEVELS.items():
         titles = {rule.id: f"{rule.title}." for rule in RULES.values() if rule.level == level}
         blocks += [f"## {heading}", effect, _list_ids(titles)]
+    blocks.append("## Warnings about scenarios and clusters")
+    for weight, effect in WARNING_EFFECTS.items():
+        codes = [code for code in WARNINGS if WARNING_CODES[code] is weight]
+        titles = {code: _first_sentence(WARNINGS[code][0]) for code in codes if code not in RULES}
+        blocks += [f"Each of these usually {effect}:", _list_ids(titles)]
+        if shared := [code for code in codes if code in RULES]:
+            blocks.append(f"The same applies to {_listed(shared)}, which are listed above.")
     blocks += [
-        "## Warnings about scenarios and clusters",
-        _list_ids({code: _first_sentence(texts[0]) for code, texts in WARNINGS.items() if code not in RULES}),
         "## Findings of survive and audit",
         _list_ids({name: RISK_TITLES.get(name) or _first_sentence(texts[0]) for name, texts in RISKS.items()}),
         "## Example clusters",

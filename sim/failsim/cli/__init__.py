@@ -70,10 +70,10 @@ Examples:
 
 \b
 Exit codes:
-  0  pass, or a loss in a scenario whose 'expect:' does not rule it out
-  1  fail: a script loses a change, or a scenario's expectation is not met
+  0  pass: everything is as expected, in every timing that was tried
+  1  fail: an unexpected loss, outage or error, or an unmet expectation
   2  invalid input or command line
-  3  inconclusive: failsim could not analyze everything
+  3  inconclusive: the result depends on something that failsim cannot know
   4  internal error: a bug in failsim (FAILSIM_TRACEBACK=1 shows where)
 """
 

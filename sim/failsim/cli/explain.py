@@ -11,10 +11,18 @@ import click
 from failsim.cli.exit_codes import fail
 from failsim.commands.catalog import load_catalog
 from failsim.history.fates import Cause
+from failsim.history.notes import WARNING_CODES
 from failsim.rules import ANOMALIES, FATES_WITH_CAUSES, LEVELS, RISKS, RULES, WARNINGS, Rule
+from failsim.syntax.note_wording import Weight
 
 MIN_WIDTH = 20
 MAX_WIDTH = 100
+WARNING_EFFECTS = {
+    Weight.FAILURE: "fails a scenario",
+    Weight.DOUBT: "makes a scenario inconclusive",
+    Weight.NOTE: "is only a note, unless you pass --strict",
+}
+
 MIN_TITLE_WIDTH = 30
 """If less than this remains beside the ids, each title goes below its id."""
 
@@ -106,7 +114,7 @@ def _warning_page(code: str, width: int) -> Iterator[str]:
     """Some codes are also rules for scripts, whose page comes first."""
     yield from _page(RULES[code], width) if code in RULES else _wrap(f"{code}: a warning", width, bold=True)
     accept = (
-        "In a scenario, this warning fails only with --strict. "
+        f"This warning usually {WARNING_EFFECTS[WARNING_CODES[code]]}. "
         f"To accept it, add 'accept_warnings: [{code}]' to the scenario, or once to its cluster file."
     )
     for text in (*WARNINGS[code], accept):
@@ -116,7 +124,7 @@ def _warning_page(code: str, width: int) -> Iterator[str]:
 def _risk_page(rule: str, width: int) -> Iterator[str]:
     yield from _wrap(f"{rule}: a finding of 'survive' and 'audit'", width, bold=True)
     accept = (
-        "A finding fails only with --strict, and a margin never does. "
+        "A current fault fails an audit. A risk fails only with --strict, and a margin never does. "
         f"To accept it, add 'accept_warnings: [{rule}]' to the cluster file, or pass '--accept {rule}'. "
         f"To accept it for one role only, write '{rule}:ROLE'."
     )

@@ -56,7 +56,7 @@ def replay(
     still fails. If none failed, it preserves the outcome of the first change that was lost or left on only one node.
     If there is no such change, it preserves another reported problem, such as a service that read an outdated value.
 
-    Exit code: 0 if every expectation is met, 1 if one is not, 2 for invalid input, 3 if inconclusive.
+    Exit code: 0 if this run passes, 1 if it fails, 2 for invalid input, 3 if inconclusive.
     """
     if not shrink and (write is not None or out is not None):
         raise click.UsageError("--write and --out require --shrink")
@@ -75,7 +75,7 @@ def replay(
             saved = outputs.SHRUNK_SCENARIO.mark(smallest.text.encode("utf-8"))
             write_file(out, smallest.text.encode("utf-8"), outputs.SHRUNK_SCENARIO)
             # The token must belong to the file with its seal.
-            verdict = api.run(api.loads(saved, folder=Path(found.file).parent if found.file else None))
+            verdict = api.run(api.loads(saved, folder=Path(found.file).parent if found.file else None), check=False)
             verdict.file = out
         elif not as_json:
             print_file(smallest.text, smallest.text.encode("utf-8"))

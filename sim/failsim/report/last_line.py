@@ -29,6 +29,7 @@ from failsim.history.account import (
     Entry,
     Location,
 )
+from failsim.history.events import Command, Fault
 from failsim.history.fates import LOSSES, Fate
 from failsim.history.notes import ScenarioNote
 from failsim.judge.failures.stored_failures import get_failure
@@ -43,7 +44,8 @@ from failsim.report.expected_failure import ONE_TIMING, SAMPLED, MarkedResult, c
 from failsim.report.headline import build_headline
 from failsim.report.picture.opening import describe_trigger
 from failsim.syntax.note_wording import Weight
-from failsim.syntax.sequences import distinct
+from failsim.syntax.sequences import distinct, has_instance
+from failsim.syntax.yaml_document import join_with_or
 
 _COVERAGE = {ONE_TIMING: " Only one timing was tried.", SAMPLED: " Only a sample of timings was tried."}
 
@@ -85,7 +87,9 @@ def summarize_scenario(verdict: Verdict) -> str:
     if conclusion.unresolved and not (conclusion.failures or verdict.unresolved or verdict.diverged):
         clauses.append("not every timing was checked")
     clauses += describe_writes(verdict, said)
-    if not unmet and (not verdict.writes or expect.roles or verdict.outage_warnings):
+    has_problem = any(note.weight is Weight.FAILURE for note in verdict.failing_warnings)
+    is_about_outages = (not verdict.writes or expect.roles) and not has_problem
+    if not unmet and (is_about_outages or verdict.outage_warnings):
         clauses.append(_describe_outages(verdict))
 
     if verdict.passed and (rejected := _count_rejected_commands(verdict)):
@@ -142,7 +146,19 @@ def _count_rejected_commands(verdict: Verdict) -> int:
 
 def is_expected_write(verdict: Verdict, write: WriteVerdict) -> bool:
     expected = verdict.begin.expect.writes.get(write.label or "")
-    return bool(expected and write.fate in expected.fates and (not expected.causes or write.cause in expected.causes))
+    if expected is None or write.fate not in expected.fates:
+        return False
+    return write.survives or not expected.causes or write.cause in expected.causes
+
+
+def _describe_expectation(verdict: Verdict, write: WriteVerdict) -> str:
+    """A change that survives in this timing may be expected to be lost in others."""
+    if not is_expected_write(verdict, write):
+        return ""
+    losses = [str(fate) for fate in verdict.begin.expect.writes[write.label or ""].fates if not fate.survives]
+    if write.survives and losses:
+        return f" in this timing, but may be {join_with_or(losses)}, as expected"
+    return ", as expected"
 
 
 def find_worst_write(verdict: Verdict) -> WriteVerdict:
@@ -161,7 +177,7 @@ def describe_writes(verdict: Verdict, said: WriteVerdict | None = None) -> Itera
         yield f"{len(writes):,} registry changes survive"
     elif writes and not said and (failing or verdict.passed is not False):
         said = find_worst_write(verdict)
-        yield state_write(verdict, said, ", as expected" if is_expected_write(verdict, said) else "")
+        yield state_write(verdict, said, _describe_expectation(verdict, said))
     if count := sum(write is not said and not is_detail(write) for write in failing):
         yield f"{format_count(count, 'other change')} {inflect(count, 'does', 'do')} not survive"
 
@@ -169,6 +185,11 @@ def describe_writes(verdict: Verdict, said: WriteVerdict | None = None) -> Itera
 def get_run_result(verdict: Verdict) -> bool | None:
     """A run that differs from the recorded one is inconclusive."""
     return verdict.passed if verdict.diverged is None else None
+
+
+def is_idle(verdict: Verdict) -> bool:
+    """Whether the scenario is only a cluster, without steps or expectations."""
+    return not (verdict.begin.expect.stated or has_instance(Command | Fault, verdict.history))
 
 
 def mark_run(verdict: Verdict) -> MarkedResult:

@@ -14,6 +14,7 @@ from failsim.judge.wording import convert_long_times
 from failsim.judge.write_verdicts import WriteVerdict
 from failsim.log_text import blank_unprintable
 from failsim.report import account
+from failsim.report.additions import split_addition
 from failsim.report.availability.run import report_availability
 from failsim.report.expected_failure import MarkedResult
 from failsim.report.last_line import mark_run
@@ -88,7 +89,8 @@ def _outcome(summary: Summary, result: MarkedResult) -> Iterator[str]:
             *(note.text for note in summary.select_notes().values()),
         ),
     ):
-        yield from (escape_markdown(line), "")
+        sentence, addition = split_addition(line)
+        yield from (f"{escape_markdown(sentence)} {addition and inline_code(addition)}".rstrip(), "")
 
 
 def _write(write: WriteVerdict) -> Iterator[str]:

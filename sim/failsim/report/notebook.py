@@ -18,6 +18,7 @@ from failsim.report.colors import COLOURS
 from failsim.report.console.check_result import describe_bounds, summarize_fates
 from failsim.report.console.sweep_result import percent
 from failsim.report.notebook_html import render_table
+from failsim.report.page.answer import render_advice
 from failsim.report.page.document import read_asset
 from failsim.report.page.escaping import escape_html
 from failsim.report.page.loss_table import render_loss_table
@@ -128,8 +129,8 @@ def _title(title: str, settings: str) -> str:
 def _results(summary: Summary) -> list[str]:
     parts = [f"<p><b>{summary.word}</b>: {escape_html(summary.reason)}</p>"]
     parts.append(_list((*summary.problems, *summary.causes, *summary.unresolved, *summary.list_notes())))
-    if summary.failures and summary.next_step:
-        parts.append(f"<p>{escape_html(summary.next_step)}</p>")
+    if not summary.passed and summary.next_step:
+        parts.append(render_advice(summary.next_step))
     if counted := _list(note.text for note in summary.counted):
         parts.append(f"<details><summary>{summary.describe_counted()}</summary>{counted}</details>")
     return parts

@@ -12,7 +12,7 @@ Level = Literal["error", "inconclusive", "warning"]
 LEVELS: dict[Level, tuple[str, str]] = {
     "error": ("Errors", "The result is FAIL (exit code 1)."),
     "inconclusive": ("Inconclusive findings", "The result is INCONCLUSIVE (exit code 3), unless there is an error."),
-    "warning": ("Warnings", "The result does not change, unless you pass --strict."),
+    "warning": ("Warnings", "The result of a script does not change, unless you pass --strict."),
 }
 """The heading of each level, and its effect on the result."""
 

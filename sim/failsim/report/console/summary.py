@@ -57,9 +57,9 @@ def show_summary(summary: Summary, out: Console, *, verbose: bool = False) -> No
     """Print everything after the failures, which each command prints with its own examples."""
     for line in summary.unresolved:
         print_warning(out, line)
+    show_notes(summary, out, verbose=verbose)
     for line in filter(None, (*summary.causes, summary.next_step)):
         print_paragraph(out, line, hang=2)
-    show_notes(summary, out, verbose=verbose)
     show_last_line(out, summary.passed, convert_long_times(summary.reason), summary.word)
 
 

@@ -31,6 +31,7 @@ from failsim.judge.write_verdicts import WriteVerdict
 from failsim.log_text import find_command_breaks, make_log_safe
 from failsim.registry.unknown_text import show_unknown
 from failsim.report import account
+from failsim.report.additions import split_addition
 from failsim.report.availability.run import describe_availability
 from failsim.report.console.story import Row, condense, find_missed_writes, reword_events
 from failsim.scenario.model import DEFAULT_TITLE
@@ -205,6 +206,10 @@ def wrap_details(lines: Iterable[str], width: int) -> Iterator[str]:
 
 def _wrap_paragraph(text: str, width: int) -> list[str]:
     """Wrap a paragraph. What the user copies stays on one line, even if it is too long."""
+    sentence, addition = split_addition(text)
+    if addition and len(text) > width:
+        return [*_wrap_paragraph(sentence, width), addition]
+
     lines = []
     line = ""
     for word in _WORD.findall(text):

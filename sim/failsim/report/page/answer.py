@@ -5,6 +5,7 @@ from collections.abc import Iterable
 from msgspec.structs import replace
 
 from failsim.judge.wording import RESULT_WORDS, convert_long_times, format_count
+from failsim.report.additions import split_addition
 from failsim.report.page.escaping import escape_html
 from failsim.report.picture.opening import Opening
 from failsim.report.result_summary import Summary
@@ -13,27 +14,26 @@ MAX_OTHER_FAILURES = 2
 """Besides the first, which can be less serious. The others are folded."""
 
 
-def render_answer(summary: Summary, *, has_loss: bool, has_expectations: bool, opening: Opening | None = None) -> str:
+def render_answer(summary: Summary, *, has_loss: bool, is_idle: bool = False, opening: Opening | None = None) -> str:
     """The verdict in one line and its reason, then the rest. A pass with a loss or a warning is not green.
 
-    `opening`: what the picture below shows.
+    `is_idle`: the scenario has neither steps nor expectations. `opening`: what the picture below shows.
     """
     tone = "expected" if summary.passed and (has_loss or summary.warnings) else RESULT_WORDS[summary.passed].lower()
     headline = summary.headline
     lines = [*summary.problems, *summary.causes, *summary.unresolved]
     # Below a failure or a doubt, an unrelated outage would read as its reason.
     story = f"{opening.what} {opening.why}".strip() if opening and summary.passed else ""
-    if summary.passed and not has_expectations:
+    if summary.passed and is_idle:
         tone = ""
-        headline = "The scenario has no expectations to check."
-    if opening and opening.what and (opening.is_failure or not tone):
-        prefix = f"{RESULT_WORDS[summary.passed]}: " if tone else "No expectations. "
+        headline = "Nothing was tested, because the file has no steps."
+    if opening and opening.what and opening.is_failure:
         # The first cause has the setting behind an outage, which the events do not show.
-        headline = prefix + opening.what
+        headline = f"{RESULT_WORDS[summary.passed]}: {opening.what}"
         story = convert_long_times(" ".join((opening.why, *summary.causes[:1])))
 
     rest = render_list(map(convert_long_times, lines))
-    next_step = summary.next_step and f"<p>{escape_html(summary.next_step)}</p>"
+    next_step = render_advice(summary.next_step)
     # Only a failure folds its notes. They cannot make it worse, but they can make a pass doubtful.
     if summary.passed is False and opening and opening.is_failure:
         shown = render_list(summary.problems[:MAX_OTHER_FAILURES])
@@ -48,6 +48,12 @@ def render_answer(summary: Summary, *, has_loss: bool, has_expectations: bool, o
         f'<section class="answer" aria-label="Result"><div class="headline {tone}">'
         f"<h2>{escape_html(convert_long_times(headline))}</h2>{story}{rest}</div></section>\n"
     )
+
+
+def render_advice(advice: str) -> str:
+    sentence, addition = split_addition(advice)
+    code = addition and f" <code>{escape_html(addition)}</code>"
+    return advice and f"<p>{escape_html(sentence)}{code}</p>"
 
 
 def _count_details(summary: Summary) -> str:

@@ -30,7 +30,7 @@ from failsim.registry.unknown_text import show_unknown
 from failsim.report.availability.compared import tabulate_availability
 from failsim.report.event_text import EventGroup, describe_event, event_group
 from failsim.report.evidence import list_evidence
-from failsim.report.last_line import mark_run
+from failsim.report.last_line import is_idle, mark_run
 from failsim.report.outage_bars import list_outage_bars
 from failsim.report.page.answer import render_answer, render_notes
 from failsim.report.page.escaping import escape_html, escape_invisible
@@ -134,8 +134,7 @@ def _render_result(verdict: Verdict) -> str:
     has_loss |= any(role.outages and not role.serves_clients for role in verdict.availability.roles.values())
     if note := mark_run(verdict).note:
         summary = replace(summary, next_step=note)
-    is_expected = verdict.begin.expect.stated
-    return render_answer(summary, has_loss=has_loss, has_expectations=is_expected, opening=find_opening(verdict))
+    return render_answer(summary, has_loss=has_loss, is_idle=is_idle(verdict), opening=find_opening(verdict))
 
 
 def comparison(verdicts: Mapping[str, Verdict], *, title: str = "", before: str = "", **assets: str) -> str:

@@ -16,7 +16,7 @@ from failsim.judge.wording import convert_long_times, summarize_departures
 from failsim.report.availability.charts import chart_downtime
 from failsim.report.availability.explored import describe_explored
 from failsim.report.console.check_result import describe_bounds, summarize_fates
-from failsim.report.page.answer import render_answer, render_list, render_notes
+from failsim.report.page.answer import render_advice, render_answer, render_list, render_notes
 from failsim.report.page.escaping import escape_html, escape_invisible
 from failsim.report.page.loss_table import render_loss_table
 from failsim.report.regions import compute_polygon, describe_region
@@ -35,8 +35,8 @@ def render_result(document: Document, *, has_loss: bool) -> str:
         count = 0 if picture or _is_explained_outage(document) else MAX_HEADLINE_FAILURES
         failures = summary.problems[:count]
         others = summary.problems[count:]
-        lines = filter(None, (*others, *summary.causes[1:], *summary.unresolved, summary.next_step))
-        rest = render_list(map(convert_long_times, lines)) + render_notes(summary)
+        lines = *others, *summary.causes[1:], *summary.unresolved
+        rest = render_list(map(convert_long_times, lines)) + render_advice(summary.next_step) + render_notes(summary)
         summary = Summary(
             summary.passed,
             summary.reason,
@@ -45,7 +45,7 @@ def render_result(document: Document, *, has_loss: bool) -> str:
             next_step=_describe_periods(document),
         )
 
-    answer = render_answer(summary, has_loss=has_loss, has_expectations=document["expected"])
+    answer = render_answer(summary, has_loss=has_loss)
     if picture:
         fix = picture.fix and f"<p>{escape_html(picture.fix)}</p>"
         answer += f'<section class="answer" aria-label="Picture">{render_loss_table(picture)}{fix}</section>\n'

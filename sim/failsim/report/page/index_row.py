@@ -14,7 +14,7 @@ from failsim.judge.verdict import Verdict
 from failsim.judge.wording import convert_long_times, format_count, format_duration, inflect
 from failsim.report.expected_failure import MarkedResult
 from failsim.report.failure_text import summarize_writes
-from failsim.report.last_line import mark_run
+from failsim.report.last_line import is_idle, mark_run
 from failsim.report.outage_bars import OutageBar, describe_total, list_outage_bars
 from failsim.report.picture import find_opening, picture_at
 from failsim.report.picture.model import Picture
@@ -97,7 +97,7 @@ def build_row(page: str, verdict: Verdict, others: Sequence[str]) -> IndexRow:
     return IndexRow(
         result,
         verdict.file,
-        "no expectations" if result.passed and not verdict.begin.expect.stated else result.word,
+        "no steps" if result.passed and is_idle(verdict) else result.word,
         convert_long_times(what),
         convert_long_times(f"{why} {result.note}".strip()),
         convert_long_times(_summarize(notes)) if result.passed else "",
