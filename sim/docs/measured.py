@@ -90,8 +90,8 @@ def is_in_range(answer: Answer, real: list[float]) -> bool:
 def simulate(failure: Failure, source: Source) -> Answer:
     data = {"cluster": source.cluster, "steps": failure.steps, "expect": failure.expect}
     scenario = failsim.loads(yaml.safe_dump(data, sort_keys=False))
-    verdict = failsim.run(scenario)
-    slow = failsim.run(msgspec.structs.replace(scenario, cluster=with_slow_durations(scenario.cluster)))
+    verdict = failsim.run(scenario, check=False)
+    slow = failsim.run(msgspec.structs.replace(scenario, cluster=with_slow_durations(scenario.cluster)), check=False)
 
     mismatches = list(verdict.failures)
     quarantines = {each.node: (each.until - each.start) / SECOND for each in verdict.availability.quarantines}

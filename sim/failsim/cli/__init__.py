@@ -73,7 +73,7 @@ Exit codes:
   0  pass: everything is as expected, in every timing that was tried
   1  fail: an unexpected loss, outage or error, or an unmet expectation
   2  invalid input or command line
-  3  inconclusive: the result depends on something that failsim cannot know
+  3  inconclusive: the result depends on something unknown or not checked
   4  internal error: a bug in failsim (FAILSIM_TRACEBACK=1 shows where)
 """
 

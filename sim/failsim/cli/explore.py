@@ -236,6 +236,8 @@ def check(
     simplest timing that produces it. For each failure, it says at which times it occurs. If one time range decides
     whether a change is lost, a picture shows its fate in each phase, and a failure among those runs ends the search.
 
+    The verdict is that of 'failsim run', but the search has no limit of work.
+
     SCENARIO can also be a folder. To check a script, use 'failsim runbook --check'.
 
     --map prints a map of the outcomes by time instead of the list of outcomes, even if nothing fails. So does --figure,
@@ -250,7 +252,7 @@ def check(
                   the duration of the first save of Spooler's checkpoint
                   00000001 (the last number counts the saves)
 
-    Exit code: 0 if every timing meets the scenario's expectations, 1 if one does not, 3 if inconclusive.
+    Exit code: 0 if every timing passes, 1 if one fails, 3 if inconclusive.
     """
     at_most = at_most or AT_MOST
     jobs = jobs or 1

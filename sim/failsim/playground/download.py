@@ -11,7 +11,7 @@ from failsim.syntax.yaml_document import to_yaml_node
 
 
 def write_session(document: JsonObject) -> str:
-    """Label the edits, and state their fates, the commands that fail, and whether the role ends online."""
+    """Label the edits, and state their fates, the commands that fail, and a role that ends offline."""
     steps = document.get("steps", [])
     _label_edits(steps)
     verdict = _run(document)
@@ -19,10 +19,11 @@ def write_session(document: JsonObject) -> str:
         del document["until"]
         verdict = _run(document)
     for number in verdict.monitor.refused:
-        steps[verdict.monitor.commands[number].step - 1]["fails"] = True
+        command = verdict.monitor.commands[number]
+        steps[command.step - 1]["fails"] = True
 
     writes = {write.label: str(write.fate) for write in verdict.writes if write.label}
-    roles = {ROLE: {"online": verdict.availability.roles[ROLE].serves_clients}}
+    roles = {} if verdict.availability.roles[ROLE].serves_clients else {ROLE: {"online": False}}
     document["expect"] = without_empty({"writes": writes, "roles": roles})
     accepted = sorted({note.code for note in _run(document).all_warnings})
     return yaml_writer.write(document | without_empty({"accept_warnings": accepted}))

@@ -15,7 +15,7 @@ from failsim.api import import_cluster
 from failsim.explore.repair.adviser import Adviser
 from failsim.harness.session import Session, SimulationError
 from failsim.history import events
-from failsim.history.notes import UNCHECKED_LOSS, ScenarioNote
+from failsim.history.notes import UNCHECKED_LOSS, UNCHECKED_OUTAGE, ScenarioNote
 from failsim.inventory.model import is_collected
 from failsim.json_types import JsonObject
 from failsim.judge.verdict import Verdict
@@ -142,8 +142,9 @@ class OwnGame:
 
 
 def _list_warnings(verdict: Verdict) -> list[ScenarioNote]:
-    """The scenario expects each write's fate, so it needs no warning about a write that nothing checks."""
-    return [note for note in verdict.all_warnings if note.code != UNCHECKED_LOSS or note in verdict.step_warnings]
+    """The scenario expects each write's fate and each role's state, so it needs no warning about those."""
+    expected = UNCHECKED_LOSS, UNCHECKED_OUTAGE
+    return [note for note in verdict.all_warnings if note.code not in expected or note in verdict.step_warnings]
 
 
 def _list_known(verdict: Verdict) -> list[object]:

@@ -16,6 +16,7 @@ from failsim.report.availability.explored import describe_explored
 from failsim.report.availability.run import describe_availability
 from failsim.report.colors import COLOURS
 from failsim.report.console.check_result import describe_bounds, summarize_fates
+from failsim.report.console.scenario_result import summarize_briefly
 from failsim.report.console.sweep_result import percent
 from failsim.report.notebook_html import render_table
 from failsim.report.page.answer import render_advice
@@ -23,7 +24,7 @@ from failsim.report.page.document import read_asset
 from failsim.report.page.escaping import escape_html
 from failsim.report.page.loss_table import render_loss_table
 from failsim.report.regions import describe_region
-from failsim.report.result_summary import DEFAULT_END, Summary, get_summary, summarize_run
+from failsim.report.result_summary import DEFAULT_END, Summary, get_summary
 from failsim.scenario.model import DEFAULT_TITLE
 
 MAX_ITEMS = 12
@@ -38,7 +39,7 @@ def render_run(verdict: Verdict) -> str:
         parts.append(f"<p>and {len(writes) - MAX_ITEMS} more</p>")
     parts += [f"<p>{escape_html(line)}</p>" for line in islice(describe_anomalies(verdict), MAX_ITEMS)]
     parts += [f"<p>{escape_html(line)}</p>" for line in describe_availability(verdict.availability)]
-    parts += _results(summarize_run(verdict))
+    parts += _results(summarize_briefly(verdict))
     return "\n".join(parts)
 
 

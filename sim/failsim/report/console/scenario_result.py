@@ -58,14 +58,14 @@ def show_scenario(
 
 def show_outcome(verdict: Verdict, out: Console, *, verbose: bool = False) -> None:
     """Print what was not as expected, what was not analyzed or is assumed, and the last line."""
-    summary = _summarize(verdict)
+    summary = summarize_briefly(verdict)
     show_problems(summary, out)
     show_summary(summary, out, verbose=verbose)
 
 
 def show_scenario_summary(verdict: Verdict, out: Console) -> None:
     """Print the result of one of several scenarios, with the notes that are its own."""
-    summary = _summarize(verdict)
+    summary = summarize_briefly(verdict)
     if (marked := mark_run(verdict)).is_expected_failure:
         show_expected_failure(out, marked, verdict.file, [summary.reason.removesuffix(".")])
         return
@@ -83,8 +83,8 @@ def show_brief_result(file: str, summary: Summary, out: Console, mark: str = "")
         print_item(out, line, style="yellow")
 
 
-def _summarize(verdict: Verdict) -> Summary:
-    """Summarize a scenario, whose steps have keys instead of the options of `runbook`."""
+def summarize_briefly(verdict: Verdict) -> Summary:
+    """Summarize a scenario for a terminal or a notebook. Its steps have keys instead of the options of `runbook`."""
     summary = summarize_run(verdict)
     shown = tuple(note for note in summary.shown if note.code != TIMINGS)  # the last line says what matters of that
     return replace(summary, unresolved=tuple(map(use_step_keys, summary.unresolved)), shown=shown)
@@ -106,7 +106,7 @@ def show_total(
 ) -> None:
     """Print the shared notes and the last line for several scenarios."""
     out.print()
-    show_shared_notes({verdict.file: _summarize(verdict) for verdict in verdicts}, out, verbose=verbose)
+    show_shared_notes({verdict.file: summarize_briefly(verdict) for verdict in verdicts}, out, verbose=verbose)
     if failed := [verdict.file for verdict in verdicts if verdict.failures and not verdict.expected_failure]:
         command = f"failsim run {quote_path(failed[0])}"
         print_paragraph(out, f"For the timeline of a failure, run only its file, with your options: {command}", hang=2)
