@@ -87,7 +87,7 @@ class Run(Verdict):
         return without_repeats(self.find_deciding(), self._saved_estimate)
 
     def list_tested_assumptions(self) -> tuple[ScenarioNote, ...]:
-        return () if self.only_detects_changes else self.deciding
+        return self.deciding
 
     @cached_property
     def chances(self) -> tuple[Chance, ...]:

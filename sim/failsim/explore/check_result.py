@@ -353,7 +353,7 @@ class Check(SearchResult, kw_only=True):
         return select_warnings(*self.scenario.search_notes, *self.found_warnings, *slow)
 
     def list_tested_assumptions(self) -> ScenarioNotes:
-        return () if self.scenario.only_detects_changes else (*self.order_notes, *self.deciding)
+        return *self.order_notes, *self.deciding
 
     @property
     def counterexample(self) -> str | None:

@@ -37,6 +37,10 @@ class SearchResult(Frozen, ScenarioResult, kw_only=True, dict=True):
     def undecided(self) -> tuple[str, ...]:
         return self.left
 
+    @property
+    def only_detects_changes(self) -> bool:
+        return self.scenario.only_detects_changes
+
     def held_to(self, standard: Standard) -> Self:
         """Return a copy that is judged by this standard."""
         held = replace(self, standard=standard)

@@ -319,7 +319,7 @@ class Sweep(SearchResult, kw_only=True):
         return select_warnings(*self.scenario.search_notes, *self.found_warnings, *slow)
 
     def list_tested_assumptions(self) -> ScenarioNotes:
-        return () if self.scenario.only_detects_changes else self.deciding
+        return self.deciding
 
     def to_json(self) -> JsonObject:
         """The document of `failsim sweep --json`."""

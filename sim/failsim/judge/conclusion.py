@@ -60,6 +60,11 @@ class ScenarioResult(Concluded):
     standard: Standard
 
     @property
+    def only_detects_changes(self) -> bool:
+        """Whether it is a generated test without an objective, which no doubt makes inconclusive."""
+        return False
+
+    @property
     def unmet_lines(self) -> tuple[str, ...]:
         """A line for each way in which a stated expectation fails."""
         raise NotImplementedError
@@ -124,7 +129,7 @@ class ScenarioResult(Concluded):
     @property
     def conclusion(self) -> Conclusion:
         failures = self.failure_lines
-        if failures or self.undecided or self.standard is Standard.EXPECTATIONS:
+        if failures or self.undecided or self.standard is Standard.EXPECTATIONS or self.only_detects_changes:
             return Conclusion(failures=failures, unresolved=self.undecided)
         return Conclusion(doubts=_select_doubts(self.all_warnings) or _select_doubts(self.list_tested_assumptions()))
 

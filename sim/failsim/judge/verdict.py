@@ -252,7 +252,7 @@ class Verdict(ScenarioResult):
         found = derive_availability(
             self.history, monitor.commands, monitor.run_setup.initial_votes, monitor.run_setup.property_defaults
         )
-        return structs.replace(found, is_end_unknown=monitor.is_final_state_unknown)
+        return structs.replace(found, is_end_unknown=monitor.is_final_state_unknown, unmet_roles=monitor.unmet_roles)
 
     @property
     def outages(self) -> dict[str, tuple[Outage, ...]]:

@@ -135,7 +135,8 @@ def with_availability(
 def _find_worst_example(work: CheckJob, failure: Failure, example: Guarantee) -> tuple[str, CheckedOutcome]:
     """A search stops at the first downtime above a limit. Another holder of the witness can make it longer."""
     shown = CheckedOutcome(schedules=0, replay=example.replay, departures=example.departures)
-    for holder in list_holder_choices(work.scenario) if failure.finding is Found.DOWNTIME else ():
+    may_vary = failure.finding is Found.DOWNTIME and not work.scenario.known_failures  # which could excuse another run
+    for holder in list_holder_choices(work.scenario) if may_vary else ():
         run = work.run({**decode_token(example.replay, work.scenario).choices, **holder})
         for other in run.verdict().failed:
             if other.key == failure.key and other.amount > failure.amount:

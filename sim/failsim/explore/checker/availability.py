@@ -20,6 +20,7 @@ from msgspec.structs import replace
 from failsim.cluster.profile import Window
 from failsim.explore.checker.assumptions import SearchAssumption
 from failsim.explore.checker.downtime import (
+    ONLY_LIMIT,
     SPARED,
     AvailabilityFingerprints,
     AvailabilityMerging,
@@ -218,7 +219,7 @@ class AvailabilitySearch:
         """Keep a concrete run as the example of its new problems."""
         self.notes |= result.monitor.notes_of_copies
         availability = result.verdict().availability
-        for aspect in list_aspects(self.expect, availability):
+        for aspect in list_aspects(self.work.scenario, availability):
             self.examples.setdefault(aspect, result)
         self.worst |= dict.fromkeys(raise_bounds(self._reached, list_downtimes(availability)), result)
         self._raise_bounds(availability)
@@ -265,14 +266,14 @@ class AvailabilitySearch:
             for extreme in (each for edges in monitor.outages.values() for each in list_extremes(edges, zone)):
                 if not self._has_examples(monitor.availability(extreme)):
                     self.add_run(self.work.run(leaf.choices(extreme.lowest())))
-            self.suspected.update(list_aspects(self.expect, placed))
+            self.suspected.update(list_aspects(self.work.scenario, placed))
             if is_known(region.zone):
                 return
             working()
 
     def _has_examples(self, availability: Availability) -> bool:
         is_worse = any(availability.roles[role].downtime > self._reached[role] for role in self._sought)
-        return not is_worse and self.examples.keys() >= set(list_aspects(self.expect, availability))
+        return not is_worse and self.examples.keys() >= set(list_aspects(self.work.scenario, availability))
 
     def _merge_states(self, working: Callable[[], None]) -> frozenset[Aspect] | None:
         """Return all possible problems, and limit the search to states that lead to one. None: merging failed."""
@@ -369,11 +370,13 @@ class AvailabilitySearch:
 
     def failures(self) -> dict[Failure, Guarantee]:
         """Return each expectation that fails, as it does in its example."""
+        keys = (key for kind, key in self.examples if kind == "failure")
+        examples = {key: self.examples.get((ONLY_LIMIT, key), self.examples["failure", key]) for key in keys}
         return {
             failure: self._disproof(result, "")
-            for aspect, result in self.examples.items()
+            for key, result in examples.items()
             for failure in availability_failures(self.expect, result.verdict().availability)
-            if aspect == ("failure", failure.key)
+            if failure.key == key
         }
 
     def result(self) -> CheckedAvailability:

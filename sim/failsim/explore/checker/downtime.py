@@ -27,17 +27,21 @@ from failsim.explore.checker.zone import Zone
 from failsim.explore.runs.endings import Endings
 from failsim.explore.runs.outcome import QUORUM, describe_problems
 from failsim.history.events import AnyEvent, Begin
-from failsim.history.expect import Expect
 from failsim.history.notes import ScenarioNote
 from failsim.history.service_state import ServiceState
 from failsim.judge.failures.expectations import availability_failures
+from failsim.judge.failures.stored_failures import fails_anyway
 from failsim.judge.outages import Outage, OutageCause
 from failsim.judge.outages.availability import Availability, summarize_role
 from failsim.judge.state_fields import EXCEPTIONS
 from failsim.judge.tracking.monitor import Monitor
+from failsim.scenario.model import Scenario
 
 SPARED = "spared"
 """The kind of aspect which says that a role, or quorum, has no problem in a run."""
+
+ONLY_LIMIT = "only limit"
+"""The kind of aspect for a limit that a role misses in a run without its known failure, which would excuse that."""
 
 MOST_MATCHED = 10
 """With more independent outages than this, each is bounded separately, which is faster but may overestimate."""
@@ -100,7 +104,7 @@ class AvailabilityMonitor(Monitor):
                 longest, ended = bound_ended(self.outages[role], zone)
                 roles[role] = BoundedRole(**asdict(roles[role]), longest=longest, ended=ended)
         losses = as_outages(0) if self.has_lost_quorum else ()
-        return Availability(roles, losses, is_end_unknown=self.is_final_state_unknown)
+        return Availability(roles, losses, is_end_unknown=self.is_final_state_unknown, unmet_roles=self.unmet_roles)
 
 
 EXCEPTIONS[AvailabilityMonitor] = {"service has_lost_quorum limited edges outages": "in `AvailabilityFingerprints`"}
@@ -150,7 +154,7 @@ class AvailabilityMerging(MergingSearch):
     def _note_end(self, worst: Availability) -> None:
         raise_bounds(self.bounds, list_downtimes(worst))
         raise_bounds(self.figures, list_figures(self.scenario.expect, worst))
-        self._final_aspects.setdefault(self._current, set()).update(list_aspects(self.scenario.expect, worst))
+        self._final_aspects.setdefault(self._current, set()).update(list_aspects(self.scenario, worst))
 
 
 def as_outages(downtime: int) -> tuple[Outage, ...]:
@@ -174,12 +178,17 @@ def raise_bounds[Key](bounds: dict[Key, int], downtimes: dict[Key, int]) -> list
     return list(larger)
 
 
-def list_aspects(expect: Expect, availability: Availability) -> Iterator[Aspect]:
+def list_aspects(scenario: Scenario, availability: Availability) -> Iterator[Aspect]:
     """Yield a run's problems: failed expectations, the roles that end up down, and a loss of quorum.
 
     A subject without a problem is `SPARED`, so that the search also tells a problem in some runs from one in all.
     """
-    yield from (("failure", failure.key) for failure in availability_failures(expect, availability))
+    failures = list(availability_failures(scenario.expect, availability))
+    yield from (("failure", failure.key) for failure in failures)
+    for failure in failures if scenario.known_failures else ():
+        is_excusable = failure.name in availability.unmet_roles or fails_anyway(failure.name, map(str, failures))
+        if failure.name and not is_excusable:
+            yield ONLY_LIMIT, failure.key
     problems = describe_problems(availability)
     yield from (("problem" if subject in problems else SPARED, subject) for subject in (*availability.roles, QUORUM))
 

@@ -90,7 +90,7 @@ class LossMap(SearchResult, kw_only=True):
         return self.recorded_lines
 
     def list_tested_assumptions(self) -> ScenarioNotes:
-        return () if self.scenario.only_detects_changes else self.deciding
+        return self.deciding
 
     @property
     def complete(self) -> bool:

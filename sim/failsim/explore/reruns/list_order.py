@@ -104,7 +104,7 @@ def note_order_of_test(checked: Check, progress: Progress) -> Check:
     They would make a suite several times slower, although its limits already allow for other owners and for the queue.
     """
     scenario = checked.scenario
-    if scenario.known_failures and not checked.passed:
+    if scenario.only_detects_changes if checked.passed else scenario.known_failures:
         return checked
     if scenario.is_in_suite and checked.passed and any(_list_other_orders(checked)):
         plan = scenario.cluster

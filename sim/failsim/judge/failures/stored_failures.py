@@ -44,6 +44,11 @@ def name_failure(line: str) -> str:
     return ": ".join(failure.topic)
 
 
+def fails_anyway(role: str, failures: Iterable[str]) -> bool:
+    """Whether the role fails for another reason than its outage limits, which then say nothing more."""
+    return f"{Subject.ROLES}: {role}" in map(name_failure, failures)
+
+
 def get_failure(line: str) -> Failure:
     """Return the record of a line. Plain text comes from a file or from a user's program, and is read."""
     return line.failure if isinstance(line, FailureLine) else _read_line(line)

@@ -86,12 +86,14 @@ class Availability(Frozen):
     """The availability of each role in one run, the periods without quorum, and the quarantines of nodes.
 
     `is_end_unknown`: only a second cluster remains, which may run the roles that count as down here.
+    `unmet_roles`: the roles that a step has not found as it expected.
     """
 
     roles: dict[str, RoleAvailability]
     quorum_losses: tuple[Outage, ...]
     quarantines: tuple[Quarantine, ...] = ()
     is_end_unknown: bool = False
+    unmet_roles: frozenset[str] = frozenset()
 
     def find_problem(self, subject: str) -> Outage | None:
         """The outage that keeps a role down at the end. For an empty `subject`, the first loss of quorum."""

@@ -589,6 +589,11 @@ class Monitor(MonitorState):
         if not event.step and event.text == SECOND_CLUSTER_REMAINS.text:
             self.is_final_state_unknown = True
 
+    @property
+    def unmet_roles(self) -> frozenset[str]:
+        """The roles that a step has not found as it expected."""
+        return frozenset(mismatch.name for _, mismatch in self.unmet if mismatch.subject == "roles")
+
     def _ended(self, event: events.End) -> None:
         self.end = event
 
