@@ -41,6 +41,7 @@ from failsim.judge.verdict import Verdict
 from failsim.judge.wording import RESULT_WORDS, describe_example, format_count
 from failsim.scenario.model import Fault, Scenario
 from failsim.scenario.times import Time, to_microseconds
+from failsim.syntax.note_wording import Weight
 from failsim.syntax.reprs import make_result_repr
 from failsim.syntax.sequences import distinct
 
@@ -88,6 +89,16 @@ class Run(Verdict):
 
     def list_tested_assumptions(self) -> tuple[ScenarioNote, ...]:
         return self.deciding
+
+    def held_to(self, standard: Standard) -> Self:
+        held = super().held_to(standard)
+        if self.standard is Standard.EXPECTATIONS and not self.only_detects_changes:
+            held.add_findings(doubts=Deferred(held._list_doubts))  # a saved history cannot repeat the run
+        return held
+
+    def _list_doubts(self) -> tuple[ScenarioNote, ...]:
+        deciding = () if self.failed else self.deciding
+        return tuple(note for note in deciding if note.weight is Weight.DOUBT)
 
     @cached_property
     def chances(self) -> tuple[Chance, ...]:

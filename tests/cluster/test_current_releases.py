@@ -60,7 +60,7 @@ def test_online_member_of_an_or_dependency_cannot_be_removed(provider, error):
         ("do: Suspend-ClusterNode N1", "Move-ClusterGroup G -Node N1", ""),
         ("do: Suspend-ClusterNode N2", "Suspend-ClusterNode N1 -Drain -TargetNode N2", "HOST_NODE_NOT_AVAILABLE"),
         ("do: Start-Service clussvc", "Start-Service clussvc", ""),
-        ("do: net stop clussvc", "Stop-Service clussvc", ""),
+        ("on: N1, do: net stop clussvc", "Stop-Service clussvc", ""),
         ("fault: freeze, node: N1", "net stop S", "TIMEOUT"),
         ("fault: freeze, node: N1", "net stop clussvc", "TIMEOUT"),
         ("fault: freeze, node: N2", rf"reg copy \\N2\{KEY} {KEY} /f", "TIMEOUT"),
@@ -76,7 +76,7 @@ def test_command_depends_on_the_state_of_its_nodes(before, command, error):
 @pytest.mark.parametrize("kind", ["do", "script"])
 def test_stop_service_does_not_protect_the_quorum(kind):
     cluster = "quorum: {model: NodeMajority, dynamic: false}"
-    assert run(f"{kind}: Stop-Service clussvc", cluster=cluster, expect="quorum: lost").passed
+    assert run(f"on: N1, {kind}: Stop-Service clussvc", cluster=cluster, expect="quorum: lost").passed
     assert errors(run(f"{kind}: Stop-ClusterNode N1", cluster=cluster)) == "INVALID_STATE"
 
 

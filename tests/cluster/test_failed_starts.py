@@ -7,7 +7,7 @@ import failsim
 from failsim import api
 from failsim.cli import main
 from failsim.history import events
-from tests.support.runs import run_once
+from tests.support.runs import check_expectations, run_once
 
 KEY = r"HKLM\SYSTEM\CurrentControlSet\Services\ClusSvc"
 THREE = "nodes: [N1, N2, N3], quorum: {model: NodeMajority}"
@@ -108,7 +108,7 @@ def test_the_advice_for_a_node_that_never_joins_works(step):
 def test_forcing_quorum_after_a_boot_has_no_warning(when):
     force = f"{{{when}on: N3, do: Start-ClusterNode N3 -ForceQuorum}}"
     steps = ["{fault: crash, nodes: [N1, N2, N3]}", *BOOT[1:], force, state("Up"), BOOT[0]]
-    for result in run_once(load(steps)), api.check(load(steps)):
+    for result in run_once(load(steps)), check_expectations(load(steps)):
         assert result.passed
         assert "rejected" not in codes(result)
 
@@ -143,7 +143,7 @@ def test_nodes_that_are_started_in_turn_form_a_cluster():
 )
 def test_a_step_gives_up_on_a_node_that_cannot_come_up(steps):
     scenario = load([*steps, "{wait: 1s}"])
-    for result in run_once(scenario), api.check(scenario):
+    for result in run_once(scenario), check_expectations(scenario):
         assert result.passed
         assert "rejected" in codes(result)
 

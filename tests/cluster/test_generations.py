@@ -106,7 +106,7 @@ def owners(verdict: failsim.Verdict) -> list[str | None]:
 def test_fixed_votes_lose_quorum_when_three_of_five_nodes_fail() -> None:
     """2008 R2: two of five votes are no majority; from 2012 on the cluster runs to its last node."""
     found = scenario("node-by-node")
-    text = (found.text or "").replace("profile: wsfc", "profile: wsfc\n  release: 2008 R2")
+    text = (found.text or "").replace("release: 2012 R2", "release: 2008 R2")
     fixed, dynamic = run_once(failsim.loads(text)), run_once(found)
     assert [number for number, _ in logged(fixed) if number != 1135] == [1177, 1177]
     assert fixed.resources["Spooler"]["state"] == "Offline"

@@ -4,7 +4,7 @@ import pytest
 
 import failsim
 from failsim.history import events, jsonl
-from tests.support.runs import run_once
+from tests.support.runs import check_expectations, run_once
 
 SECOND = 1_000_000
 DRAIN = {"do": "Suspend-ClusterNode A -Drain -Wait"}
@@ -218,7 +218,7 @@ def test_check_finds_a_fault_during_the_migration():
     expect = {"online": True, "max_downtime": "0s"}
     for times, passes in (["11s", "20s"], True), (["9s", "20s"], False):
         crash = {"at": {"between": times}, "fault": "crash", "node": "A"}
-        assert failsim.check(scenario(START, crash, expect=expect)).passed == passes
+        assert check_expectations(scenario(START, crash, expect=expect)).passed == passes
 
 
 def test_an_unreadable_drain_setting_is_reported():

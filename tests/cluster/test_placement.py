@@ -10,7 +10,7 @@ from failsim.history import events
 from failsim.registry import Value
 from failsim.syntax.yaml_document import ScenarioError
 from tests.explore.both_searches import differing
-from tests.support.runs import run_once
+from tests.support.runs import check_expectations, run_once
 
 SITES = {"North": ["N1", "N2"], "South": ["S1", "S2"]}
 CLOUD = {"model": "CloudWitness", "witness": "contosovotes"}
@@ -161,9 +161,11 @@ def test_the_higher_priority_gets_the_last_node():
 def test_priority_decides_in_every_order():
     roles = {"A": role("X", **FRONT), "B": role("X", Priority=3000, **FRONT)}
     expect = {"expect": {"resources": {"B App": {"state": "Online", "node": "Y"}}}}
-    assert failsim.check(scenario(roles, crash("X"), nodes=list("XY"), properties=ENFORCED) | expect).passed
+    assert check_expectations(scenario(roles, crash("X"), nodes=list("XY"), properties=ENFORCED) | expect).passed
     roles["B"] = role("X", **FRONT)
-    assert failsim.check(scenario(roles, crash("X"), nodes=list("XY"), properties=ENFORCED) | expect).passed is False
+    assert (
+        check_expectations(scenario(roles, crash("X"), nodes=list("XY"), properties=ENFORCED) | expect).passed is False
+    )
 
 
 def test_either_rival_can_get_the_only_node_of_a_cold_start():

@@ -12,7 +12,7 @@ from failsim.explore.runs.scenario_codec import pack_scenario, unpack_scenario
 from failsim.history import events
 from failsim.history.jsonl import from_lines, to_lines
 from failsim.judge.findings.warnings import find_stopping_commands
-from tests.support.runs import run_once
+from tests.support.runs import check_expectations, run_once
 
 SECOND = 1_000_000
 EITHER = "North: {type: IP Address}, South: {type: IP Address}, Name: {depends_on: [[North, South]]}"
@@ -149,7 +149,7 @@ def test_resource_has_its_own_start_and_stop_times():
 def test_check_explores_the_range_of_a_resource(limit, passes):
     app = "App: {timing: {resource_online: {between: [1s, 90s]}}}"
     expect = f"expect: {{roles: {{Role: {{max_downtime: {limit}}}}}}}"
-    assert failsim.check(load(app, do("Move-ClusterGroup Role -Node B"), more=expect)).passed is passes
+    assert check_expectations(load(app, do("Move-ClusterGroup Role -Node B"), more=expect)).passed is passes
 
 
 # --- virtual machines ---

@@ -3,7 +3,7 @@
 import pytest
 
 import failsim
-from tests.support.runs import run_once
+from tests.support.runs import check_expectations, run_once
 
 NETWORKS = {"LAN": {"role": "mixed"}, "A": {"role": "none"}, "B": {"role": "none"}}
 DISK, MACHINE = {"type": "Physical Disk"}, {"type": "Virtual Machine"}
@@ -141,7 +141,7 @@ UNPLUG = lose(network="LAN", node="N1")
 )
 def test_a_virtual_machine_needs_a_client_network(steps, passed):
     unprotected = GUEST | {"held": MACHINE | {"parameters": {"NotMonitoredInCluster": True}}}
-    assert failsim.check(scenario(*steps, **unprotected) | {"until": "5min"}).passed is passed
+    assert check_expectations(scenario(*steps, **unprotected) | {"until": "5min"}).passed is passed
 
 
 @pytest.mark.slow

@@ -3,7 +3,7 @@
 import pytest
 
 import failsim
-from tests.support.runs import run_once
+from tests.support.runs import check_expectations, run_once
 
 SECOND = 1_000_000
 MACHINE = {"type": "Virtual Machine"}
@@ -50,7 +50,7 @@ def list_outages(*steps, **settings):
 def test_redirection_needs_a_connected_member_with_a_path(release, steps, is_up):
     story = scenario(*steps, release=release) | {"until": "2min"}
     assert run_once(story).passed is is_up
-    assert failsim.check(story).passed is is_up
+    assert check_expectations(story).passed is is_up
 
 
 def test_a_machine_resumes_when_another_member_has_a_path_again():

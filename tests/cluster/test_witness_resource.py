@@ -3,7 +3,7 @@
 import pytest
 
 import failsim
-from tests.support.runs import run_once
+from tests.support.runs import check_expectations, run_once
 
 ONLINE = {"resources": {"Q": "Online"}}
 
@@ -39,4 +39,4 @@ def test_the_other_resources_of_a_quorum_disks_group_stop():
     expect = {"resources": {"Q": "Online", "Data": "Offline"}}
     scenario = make("DiskOnly", ["Stop-ClusterGroup 'Cluster Group'"], expect)
     scenario["cluster"]["roles"]["Cluster Group"]["resources"]["Data"] = {"type": "Physical Disk"}
-    assert failsim.check(scenario).passed
+    assert check_expectations(scenario).passed

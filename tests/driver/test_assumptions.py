@@ -26,7 +26,7 @@ def load(cluster, steps, section="steps"):
 
 
 def list_shown(result):
-    return [note.key for note in result.scenario_notes if note.brief or note.is_warning]
+    return [note.key for note in result.scenario_notes if note.brief or note in result.all_warnings]
 
 
 @pytest.mark.parametrize(

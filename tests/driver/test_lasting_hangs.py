@@ -16,11 +16,11 @@ def service(*steps, expect, **settings):
 
 
 @pytest.mark.quick(one_in=3)
-@pytest.mark.parametrize("command", [run_once, failsim.check])
+@pytest.mark.parametrize("command", [failsim.run, failsim.check])
 @pytest.mark.parametrize(
     ("limit", "settings", "passed", "keys"),
     [
-        ("2min", {}, True, ["restart_ends_hang"]),
+        ("2min", {}, None, ["restart_ends_hang"]),
         ("2min", {"restart_ends_hang": True}, True, []),
         ("2min", {"restart_ends_hang": False}, False, []),
         ("1h", {}, True, []),

@@ -60,7 +60,11 @@ def test_writes(commands, writes):
         ([SAVE, rf"reg restore {KEY}\New backup"], "FILE_NOT_FOUND", "registry key or value"),
         ([EXPORT, RESTORE], "NOT_REGISTRY_FILE", "registry file"),
         ([EXPORT, {"do": "reg import backup", "on": "B"}], "FILE_NOT_FOUND", "written on A and is not on B"),
-        (["net stop clussvc", r"reg add HKLM\Cluster /v New /f"], "INVALID_PARAMETER", "parameter is incorrect"),
+        (
+            [{"do": "net stop clussvc", "on": "A"}, r"reg add HKLM\Cluster /v New /f"],
+            "INVALID_PARAMETER",
+            "parameter is incorrect",
+        ),
     ],
 )
 def test_errors(commands, error, message):

@@ -8,7 +8,7 @@ import failsim
 from failsim.history import events
 from failsim.report.next_step import suggest_next_step
 from failsim.scenario.notes import list_notes
-from tests.support.runs import run_once
+from tests.support.runs import check_expectations, run_once
 
 ROLE = "SQL Server (MSSQLSERVER)"
 HANG, HANG_GROUP, HANG_APP = (f"fault: hang, resource: {name}" for name in ("SQL Server", "Pay", "App"))
@@ -264,10 +264,10 @@ def test_check_finds_the_longest_outage_of_seeded_runs(cluster, name, stall):
     longest = max(role(run_once(scenario, seed=seed)).downtime for seed in range(12)) // 1000
     for limit, passed in (longest - 1, False), (longest + 30_000, True):
         expect = f"expect: {{roles: {{{name}: {{max_downtime: {limit}ms}}}}}}"
-        assert failsim.check(load(cluster, step, more=expect)).passed is passed
+        assert check_expectations(load(cluster, step, more=expect)).passed is passed
 
 
 def test_check_counts_the_failures_of_a_start_that_always_hangs():
     cluster = "groups: {Role: {resources: {App: {properties: {PendingTimeout: 20000}}}}}"
     steps = f"at: 10s, {HANG_APP}, node: B", "at: 20s, do: Move-ClusterGroup Role -Node B"
-    assert failsim.check(load(cluster, *steps, more="expect: {resources: {App: {state: Online, node: A}}}")).passed
+    assert check_expectations(load(cluster, *steps, more="expect: {resources: {App: {state: Online, node: A}}}")).passed

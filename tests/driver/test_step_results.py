@@ -32,9 +32,9 @@ def test_the_next_command_waits_for_a_slow_one(steps, issued):
 @pytest.mark.parametrize(
     ("commands", "output"),
     [
-        (["net stop clussvc"], "The Cluster Service service was stopped successfully."),
+        ([{"do": "net stop clussvc", "on": "A"}], "The Cluster Service service was stopped successfully."),
         (
-            ["net stop clussvc", {"do": "net start clussvc", "on": "A"}],
+            [{"do": "net stop clussvc", "on": "A"}, {"do": "net start clussvc", "on": "A"}],
             "The Cluster Service service was started successfully.",
         ),
         (["Stop-ClusterNode C"], ""),

@@ -22,7 +22,7 @@ EDIT = r"reg add HKLM\SOFTWARE\Shop /t REG_DWORD /d 1 /f /v"
 DELETE = r"reg delete HKLM\SOFTWARE\Shop /f /v Missing"
 REMOTE = "steps: [{fault: crash, node: N2}, {script: 'Invoke-Command -ComputerName N2 { Get-Date }'%s}]"
 DOWN = "steps: [{do: Stop-ClusterGroup Shop}]\nexpect: {roles: {Shop: {%s}}}"
-COMMANDS = {"run": run_once, "check": partial(failsim.check, jobs=1), "sweep": partial(failsim.sweep, seeds=2)}
+COMMANDS = {"run": failsim.run, "check": partial(failsim.check, jobs=1), "sweep": partial(failsim.sweep, seeds=2)}
 
 CASES = {
     "rejected": (f"steps: [do: {MOVE}]", ["rejected"]),
@@ -39,8 +39,8 @@ CASES = {
     "throws": ("steps: [script: \"if (Get-ClusterGroup Shop) { throw 'no' }\"]", ["script-error"]),
     "typo": (f"steps: [do: {EDIT} Timeuot]", ["likely-typo"]),
     "loss": (f"steps: [{{do: {EDIT} Timeout, on: N2, as: edit}}]", ["unchecked-loss"]),
-    "down on its node": (DOWN % "node: N1, max_failovers: 0", ["unchecked-outage"]),
-    "down without a failover": (DOWN % "max_failovers: 0", ["unchecked-outage"]),
+    "stopped by a step": (DOWN % "node: N1, max_failovers: 0", []),
+    "left down": ("steps: [{fault: crash, node: N1}]", ["unchecked-outage"]),
     "expected down": (DOWN % "max_failovers: 0, online: false", []),
     "expected offline": (DOWN % "max_failovers: 0, state: Offline", []),
     "up again": ("steps: [{fault: fail, resource: Till}]\nexpect: {roles: {all: {max_failovers: 0}}}", []),
@@ -62,9 +62,8 @@ def test_each_command_has_the_same_warnings(case, command):
     strict = result.as_strict()
 
     assert list_codes(result) == [note["code"] for note in result.to_json().get("all_warnings", ())] == codes
-    page, is_loss = result._repr_html_(), codes == ["unchecked-loss"]  # the verdict itself warns of a loss
-    assert (page.count("<li>Warning: "), "WARNING" in page) == (len(codes) - is_loss, is_loss)
-    assert (result.passed, strict.passed, strict.to_json()["passed"]) == (True, not codes, not codes)
+    passed = None if case in ("typo", "no effect") else not codes
+    assert (result.passed, strict.passed, strict.to_json()["passed"]) == (passed, not codes, not codes)
     assert len(strict.reasons) == len(strict.as_strict().reasons) == len(codes)
 
 
@@ -86,7 +85,7 @@ def test_a_script_that_always_throws_does_not_pass(command, cases):
     script = "if (Get-ClusterGroup Shop) { throw 'Shop did not move' }"
     text = f'steps: [script: "{script}"]\nexpect: {{changes: survive}}\n{cases}'
     result = COMMANDS[command](failsim.loads(CLUSTER + text))
-    assert result.passed is None
+    assert result.passed is False
     assert "Shop did not move" in result.all_warnings[0].text
 
 

@@ -352,7 +352,10 @@ def test_implicit_deletes_that_survive_a_failover(node, deleted):
 
 
 def test_a_fix_delays_later_commands_and_faults_but_not_what_is_in_progress():
-    verdict = run(case(fault("quorum-slow", for_="3s", by="1s"), STOPPING, edit("B"), at(9, crash("B")), until="10s"))
+    accepted = {"accept_warnings": ["ignored-setting"]}
+    verdict = run(
+        case(fault("quorum-slow", for_="3s", by="1s"), STOPPING, edit("B"), at(9, crash("B")), until="10s") | accepted
+    )
     index, _ = verdict.reading.writes[1]
     delays = {event.at // 1_000_000: time - event.at for time, event in postpone_events(verdict.reading, index)}
     assert delays == {0: 0, 1: 0, 3: 0, 5: 0, 9: EDIT_DURATION, 10: EDIT_DURATION}

@@ -145,7 +145,7 @@ def test_a_wait_that_times_out_is_no_rejection() -> None:
 
 
 def test_one_rule_decides_every_result() -> None:
-    assert decide(failures=["x"], unresolved=["y"], incomplete=True) is False
-    assert decide(failures=(), unresolved=["y"]) is None
-    assert decide(failures=(), unresolved=(), incomplete=True) is None
+    assert decide(failures=["x"], doubts=["y"]) is False
+    assert decide(failures=(), doubts=["y"]) is None
+    assert decide(failures=(), doubts=()) is True
     assert [exit_code(True, True), exit_code(True, None), exit_code(None, False, True)] == [0, 3, 1]

@@ -114,10 +114,10 @@ def test_missing_and_surplus_entries_are_lost_settings():
 
 
 @pytest.mark.slow
-def test_each_interface_warns_if_nothing_expects_changes_to_survive():
+def test_each_interface_fails_if_nothing_expects_changes_to_survive():
     scenario = case(REMOVE, TO_B, ADD, registry=OUTDATED, expect={"resources": {"App": {"state": "Online"}}})
-    for result in (run_once(scenario), failsim.check(scenario), failsim.sweep(scenario, seeds=2, jobs=1)):
-        assert result.passed is True
+    for result in (failsim.run(scenario), failsim.check(scenario), failsim.sweep(scenario, seeds=2, jobs=1)):
+        assert result.passed is False
         assert [(note.code, REVERTS in note.text) for note in result.all_warnings] == [("unchecked-loss", True)]
 
 

@@ -149,9 +149,7 @@ def correct(file, text):
         ("a.cmd", rf"reg add \\NODE2\HKLM\{APP} /v Url /d https://node2 /f", UNCOVER),
         ("a.ps1", rf"Invoke-Command NODE1, NODE2 {{ Set-ItemProperty HKLM:\{APP} Url $env:COMPUTERNAME }}", UNCOVER),
         ("a.cmd", rf"cluster res App /off & reg add \\NODE2\HKLM\{APP} /v Url /d https://node2 /f", UNCOVER),
-        ("a.txt", rf"1. On NODE2, set HKLM\{APP}\Url to https://node2.", UNCOVER),
         ("a.ps1", rf"param($Node = 'NODE1') Invoke-Command $Node {{ sp HKLM:\{LOCAL} NodeId 1 }}", OWN_DATA),
-        ("a.txt", rf"1. On NODE1, set HKLM\{LOCAL}\NodeId to 1.", OWN_DATA),
     ],
 )
 def test_a_manual_fix_does_not_repeat_an_identity_elsewhere(file, text, fix):

@@ -56,7 +56,7 @@ def test_a_check_before_the_cluster_reacts_is_a_warning(load, steps):
 
 
 def test_a_check_of_every_timing_warns_too(load):
-    assert list_codes(failsim.check(load(f"{NO_QUORUM}, {ONLINE % ''}"))) == ["early-check"]
+    assert list_codes(failsim.check(load(f"{NO_QUORUM}, {ONLINE % ''}"))) == ["early-check", "unchecked-outage"]
 
 
 @pytest.mark.parametrize(
@@ -130,9 +130,11 @@ def test_every_warning_has_a_page(code):
 
 
 def test_a_cluster_file_and_a_scenario_both_accept_warnings(load, tmp_path):
-    (tmp_path / "cluster.yaml").write_text(f"{CLUSTER}accept_warnings: early-check\n", encoding="utf-8")
+    (tmp_path / "cluster.yaml").write_text(
+        f"{CLUSTER}accept_warnings: [early-check, unchecked-outage]\n", encoding="utf-8"
+    )
     steps = f"{NO_QUORUM}, {ONLINE % ''}, {{wait: 1min}}, {{fault: crash, node: N2}}"
-    assert list_codes(run_once(load(steps))) == ["ineffective-fault", "early-check"]
+    assert list_codes(run_once(load(steps))) == ["ineffective-fault", "early-check", "unchecked-outage"]
     assert list_codes(run_once(load(steps, "cluster: cluster.yaml\n"))) == ["ineffective-fault"]
     assert not list_codes(run_once(load(steps, "cluster: cluster.yaml\naccept_warnings: [ineffective-fault]\n")))
 

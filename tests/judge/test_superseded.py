@@ -2,9 +2,8 @@
 
 import pytest
 
-import failsim
 from tests.judge.histories import ADD, KEY, MOVE, OFFLINE, ONLINE, REMOVE, edit, scenario
-from tests.support.runs import run_once
+from tests.support.runs import check_expectations, run_once
 
 CRASH = "at: 2s, fault: crash, node: N1"
 LATER = f"at: 5min, {edit('N2', 82)}"
@@ -54,4 +53,4 @@ def test_fates(steps: tuple[str, ...], fates: str) -> None:
 @pytest.mark.parametrize(("earliest", "passed"), [("1s", True), ("0s", False)])
 def test_check_finds_a_loss_only_before_the_save(earliest: str, passed: bool) -> None:
     crash = f"at: {{between: [{earliest}, 10s]}}, fault: crash, node: N1"
-    assert failsim.check(scenario(edit("N1", 81), crash, LATER)).passed is passed
+    assert check_expectations(scenario(edit("N1", 81), crash, LATER)).passed is passed

@@ -38,11 +38,11 @@ def list_placements(scenario):
 
 
 @pytest.mark.parametrize(("listed", "count"), [("A", 0), ("Ab", 1), ("ABC", 0)])
-def test_a_node_that_replicas_omits_is_an_error(listed, count):
+def test_a_node_that_replicas_omits_gets_a_warning(listed, count):
     replicas = ", ".join(f"{node}: {{failover: automatic}}" for node in listed)
     for _ in range(2):  # the parsed document is shared between loads
-        errors = list_errors(load, f"sql_server: {{version: 2022, availability_group: AG, replicas: {{{replicas}}}}}")
-        assert ["omits C," in text for text in errors] == [True] * count
+        scenario = load(f"sql_server: {{version: 2022, availability_group: AG, replicas: {{{replicas}}}}}")
+        assert ["omits C," in text for text in list_warnings(scenario)] == [True] * count
 
 
 @pytest.mark.parametrize(

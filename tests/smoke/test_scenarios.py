@@ -81,8 +81,8 @@ WRONG_PASSES = {
         steps: [{script: '<edit>; throw'}]
         expect: {changes: survive}
         """,
-        INCONCLUSIVE,
-        "it then stops with an error",
+        FAIL,
+        "stops the script",
     ),
     "changes: survive if the last step is a start by cluster.exe that fails": Run(
         """
@@ -130,8 +130,8 @@ WRONG_PASSES = {
         steps: [{script: 'net stop AppSvc; <edit>; net start AppSvc'}]
         expect: {changes: survive}
         """,
-        INCONCLUSIVE,
-        "health check notices first",
+        FAIL,
+        "is lost",
     ),
     "a script step that costs the quorum, with cases: all": Run(
         """

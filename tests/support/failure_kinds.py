@@ -34,10 +34,7 @@ FAILING = {
     "limits": (_CRASH.expect(roles={"Shop": {"max_downtime": "1s", "max_failovers": 0}}), ["roles: Shop"] * 2),
     "still down": (_STOP.expect(roles={"Shop": {"max_downtime": "1s", "online": True}}), ["roles: Shop"] * 2),
     "owner": (_CRASH.expect(roles={"Shop": {"node": "A"}}), ["resources: Web"]),
-    "owner while down": (
-        _STOP.expect(roles={"Shop": {"node": ["B", "C"]}}),
-        ["resources: Web", "warning (unchecked-outage)"],
-    ),
+    "owner while down": (_STOP.expect(roles={"Shop": {"node": ["B", "C"]}}), ["resources: Web"]),
     "state of a role": (_STOP.expect(roles={"Shop": {"state": "Online"}}), ["resources: Web"]),
     "quorum and node": (_CRASH.expect(quorum="lost", nodes={"A": "Up"}), ["nodes: A", "quorum"]),
     "registry": (SHOP.steps(EDIT).expect(registry={"A": {KEY: {"Port": 2}}}), [rf"registry: A: {KEY}\Port"]),

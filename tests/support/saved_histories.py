@@ -1,6 +1,7 @@
 """Compares a run with the verdict of its saved history."""
 
 from failsim.history.jsonl import from_lines, to_lines
+from failsim.judge.result import Standard
 from failsim.judge.verdict import Verdict
 
 
@@ -23,6 +24,7 @@ def describe(verdict):
 
 
 def assert_saved_verdict_is_equal(run):
+    run = run.held_to(Standard.FINDINGS)
     lines = to_lines(run.history)
     saved = Verdict(from_lines(lines))
     found = describe(saved)

@@ -251,7 +251,7 @@ class Check(SearchResult, kw_only=True):
             examples += (make_choice_source(replace(scenario, has_longest_times=True), seed) for seed in (None, 0, 1))
         if not bounds:  # it finds the longest downtime only below a limit that holds
             examples += list_holder_choices(scenario)
-        examples += read_examples(scenario, filter(None, [self.counterexample]))
+        examples += read_examples(scenario, (outcome.replay for outcome in islice(self.failing.values(), 1)))
         longest = self.availability.outage_bounds if self.availability else {}
         search = None if self.failing or self.unfinished or self.sampled else self._find_worst_timings
         if search and has_limits:  # a lack of budget would be a warning, and so fail a proven test under `--strict`

@@ -1,7 +1,9 @@
 """The record from which every kind of result takes `passed`, `reasons` and its truth."""
 
 from collections.abc import Iterable
+from typing import TYPE_CHECKING
 
+from failsim.history.account import TICKET_SENTENCE, Entries
 from failsim.history.notes import ScenarioNote, ScenarioNotes
 from failsim.json_types import Frozen
 from failsim.judge.failures.failure import fail_warnings
@@ -59,6 +61,11 @@ class ScenarioResult(Concluded):
     __slots__ = ()
     standard: Standard
 
+    if TYPE_CHECKING:  # a field of a search, and a property of a run
+
+        @property
+        def unresolved(self) -> Entries: ...
+
     @property
     def only_detects_changes(self) -> bool:
         """Whether it is a generated test without an objective, which no doubt makes inconclusive."""
@@ -89,9 +96,16 @@ class ScenarioResult(Concluded):
         return ()
 
     @property
+    def omits_steps(self) -> bool:
+        """Whether a sentence of a ticket was not read. It may be the very step that prevents a failure."""
+        return any(entry.code == TICKET_SENTENCE for entry in self.unresolved)
+
+    @property
     def failing_warnings(self) -> ScenarioNotes:
         match self.standard:
             case Standard.EXPECTATIONS:
+                return ()
+            case Standard.FINDINGS if self.omits_steps:
                 return ()
             case Standard.FINDINGS:
                 return tuple(note for note in self.found_warnings if note.weight is Weight.FAILURE)

@@ -31,6 +31,12 @@ class LaterFindings(Frozen):
     estimate: Estimate = NO_ESTIMATE
     """It may be `Deferred` until it is saved. A history has it only if the scenario has limits that it judges."""
 
+    doubts: ScenarioNotes = ()
+    """The assumptions with whose alternative this timing fails. They may be `Deferred` too."""
+
+    effective_steps: frozenset[str] = frozenset()
+    """The steps whose fault changes nothing in this run, but does in another timing."""
+
 
 NO_FINDINGS = LaterFindings()
 

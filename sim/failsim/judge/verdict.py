@@ -20,7 +20,6 @@ from failsim.declarations.assumptions import OUTSIDE_SUBNET
 from failsim.declarations.resource_types import ResourceType
 from failsim.history import events
 from failsim.history.account import (
-    TICKET_SENTENCE,
     Entries,
     Entry,
     Status,
@@ -35,14 +34,16 @@ from failsim.history.notes import (
     MAX_LISTED,
     ScenarioNotes,
     doubts_to_json,
+    excuse_faults,
     list_replica_notes,
     make_step_warning,
     notes_to_json,
     select_warnings,
 )
+from failsim.history.run_facts import Ending
 from failsim.json_types import JsonObject
 from failsim.judge.conclusion import ScenarioResult
-from failsim.judge.failures.expectations import availability_failures, failures
+from failsim.judge.failures.expectations import availability_failures, failures, is_accepted_so_far
 from failsim.judge.failures.failure import Failure, Subject
 from failsim.judge.failures.step_checks import list_early_checks, list_unintended_errors
 from failsim.judge.failures.uncertainty import CERTAIN, Uncertainty
@@ -283,8 +284,7 @@ class Verdict(ScenarioResult):
         return tuple(failure for failure in failed if self._is_certain(failure))
 
     def _is_certain(self, failure: Failure) -> bool:
-        omits_steps = any(entry.code == TICKET_SENTENCE for entry in self.unresolved)
-        return not omits_steps and self.uncertainty.is_certain(str(failure))
+        return not self.omits_steps and self.uncertainty.is_certain(str(failure))
 
     @property
     def all_warnings(self) -> ScenarioNotes:
@@ -302,6 +302,10 @@ class Verdict(ScenarioResult):
             *self.outage_warnings,
         )
 
+    def list_tested_assumptions(self) -> ScenarioNotes:
+        found: ScenarioNotes | Deferred[ScenarioNotes] = self._findings.doubts
+        return found.value if isinstance(found, Deferred) else found
+
     @cached_property
     def outage_warnings(self) -> ScenarioNotes:
         """A warning for each role that is left down, unless the scenario expects or intends that."""
@@ -310,9 +314,15 @@ class Verdict(ScenarioResult):
     @property
     def loss_warnings(self) -> ScenarioNotes:
         """A warning for each step whose changes do not survive, unless `expect:` covers it."""
-        fates = {label: [join_fates(dict(judged))] for label, judged in self.fates.items()}
+        judged = {label: list(filter(self._is_judged, writes)) for label, writes in self.monitor.by_label().items()}
+        fates = {label: [join_fates({self.judged(each).fate for each in own})] for label, own in judged.items() if own}
         disputed = self.uncertainty.disputed_labels
         return tuple(list_unchecked_losses(self.begin.expect, fates, self.unlabeled_losses, disputed))
+
+    def _is_judged(self, write: int) -> bool:
+        """A simulation accepts the same changes beside another expectation as by default."""
+        is_recorded = self.monitor.run_setup.ending is Ending.RECORDED
+        return not (is_recorded and is_accepted_so_far(self.monitor, write, self.judged(write)))
 
     @cached_property
     def step_warnings(self) -> ScenarioNotes:
@@ -348,7 +358,7 @@ class Verdict(ScenarioResult):
         if all(monitor.commands[record.event.command].label for record in monitor.records.values()):
             return ()  # spares a sweep the cost of explaining each write
         lost = (write for write in self.listed_writes if write.label is None and not write.survives)
-        lines = {self.describe_unlabeled(write): write for write in lost}
+        lines = {self.describe_unlabeled(write): write for write in lost if self._is_judged(write.id)}
         return tuple(
             with_arguments(line, fate=write.fate, step=self.name_source(write.id)) for line, write in lines.items()
         )
@@ -473,15 +483,16 @@ class Verdict(ScenarioResult):
 
     @property
     def scenario_notes(self) -> ScenarioNotes:
-        """The settings that were ignored, and whether the release is a default. They do not affect the result."""
+        """The settings that were ignored, the assumptions that the run has used, and the warnings about its faults."""
         kind = ResourceType.SQL_SERVER_AVAILABILITY_GROUP
         roles = {resource.group for resource in self.begin.resources.values() if resource.type == kind}
+        own = excuse_faults(self.monitor.facts.scenario_notes, self._findings.effective_steps)
         if not roles:
-            return self.monitor.facts.scenario_notes
-        if any(note.key == OUTSIDE_SUBNET.key for note in self.monitor.facts.scenario_notes):
+            return own
+        if any(note.key == OUTSIDE_SUBNET.key for note in own):
             roles = set()  # that note already says why a move is rejected
         notes = list_replica_notes(self.history, {role: role in roles for role in self.begin.groups})
-        return distinct((*self.monitor.facts.scenario_notes, *notes))
+        return distinct((*own, *notes))
 
     @cached_property
     def passed_over(self) -> tuple[events.PassedOver, ...]:

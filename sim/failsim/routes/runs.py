@@ -10,9 +10,11 @@ from failsim.checkpoint.policy import Policy
 from failsim.driver.core.choices import PinnedSource
 from failsim.driver.run import make_choice_source
 from failsim.explore.causes import diagnose
+from failsim.explore.checker.strategy import CheckJob
 from failsim.explore.repair.adviser import Adviser
 from failsim.explore.reruns.chance import find_chances
 from failsim.explore.reruns.deciding import find_deciding
+from failsim.explore.reruns.idle import find_effective_steps
 from failsim.explore.reruns.sequence import Reruns, check_and_rerun
 from failsim.explore.reruns.slow_end import estimate_slow_end
 from failsim.explore.runs.alternatives import judge_run
@@ -83,6 +85,8 @@ def to_run(job: Job, result: RunResult, timing: Timing, seed: int | None) -> Run
         uncertainty=judge_run(result, job),
     )
     add_reruns(shown, job, result, timing)
+    if steps := find_effective_steps(CheckJob(job.scenario, job.policy, job.until), result):
+        shown.add_findings(effective_steps=steps)
     shown.diagnose = partial(diagnose, job, [PinnedSource(result.taken)])
     return shown
 

@@ -14,6 +14,7 @@ from failsim.scenario.times import parse_time
 from failsim.syntax import lazy_re as re
 from failsim.syntax.yaml_document import YamlNode, quoted
 
+DEFAULT_NODE = "on"
 DISK_LOSS = "fault: disk-loss"
 DISK_LOSS_PROBLEM = (
     "'disk-loss' crashes the node and replaces its system disk; if you mean that, write 'system-disk-loss'. "
@@ -42,7 +43,7 @@ def check_default_node(step: YamlNode) -> None:
     for line in () if step.get("on") else as_item_list(step.value["do"]):
         if line.is_text and STOPS_LOCAL_NODE.fullmatch(line.value):
             problem = f"{quoted(line.value.strip())} does not say on which node it acts"
-            step.warn("do", f"{problem}; add 'on: NODE' or 'on: {{owner_of: ROLE}}'")
+            step.warn(DEFAULT_NODE, f"{problem}; add 'on: NODE' or 'on: {{owner_of: ROLE}}'")
 
 
 def check_time(item: YamlNode, key: str, typed: str, time: str) -> None:

@@ -8,6 +8,7 @@ from collections.abc import Iterator
 from msgspec.structs import replace
 
 from failsim.history.notes import AMBIGUOUS_INPUT, IGNORED_SETTING
+from failsim.scenario.ambiguities import DEFAULT_NODE
 from failsim.scenario.model import Scenario
 from failsim.scenario.notes import list_ignored_settings
 from failsim.stored.inputs import IS_TOKEN, is_exported
@@ -43,7 +44,8 @@ def _weigh(warning: InputWarning, scenario: Scenario) -> Weight:
     if warning.weight:
         return warning.weight
     is_collected = scenario.cluster.collected and warning.key.startswith(_COLLECTED_KEYS)
-    if is_collected or scenario.recorded or AMBIGUOUS_INPUT in dict(scenario.origin.accepted):
+    is_only_node = warning.key == DEFAULT_NODE and len(scenario.cluster.nodes) == 1
+    if is_collected or is_only_node or scenario.recorded or AMBIGUOUS_INPUT in dict(scenario.origin.accepted):
         return Weight.NOTE
     return Weight.DOUBT if is_exported(scenario.title) else Weight.FAILURE  # its user may have added the line
 

@@ -63,11 +63,12 @@ def note_list_order(checked: Check, progress: Progress) -> Check:
         return replace(checked, assumptions=(*checked.assumptions, entry))
 
     def doubt(assumed: str, order: tuple[str, ...]) -> Check:
-        statement = f"{assumed}. In the order {', '.join(order)}, it fails."
+        effect = f"In the order {', '.join(order)}, it fails."
+        statement = f"{assumed}. {effect}"
         parts = NoteParts(
             Label.ASSUMED,
             statement,
-            short=statement,
+            short=statement if assumed is ROLE_QUEUE else f"the nodes' IDs are in listed order. {effect}",
             fix=_suggest_stating(assumed, scenario.cluster),
             weight=Weight.DOUBT,
         )
@@ -93,7 +94,7 @@ def note_list_order(checked: Check, progress: Progress) -> Check:
 
 def _suggest_stating(assumed: str, plan: ClusterPlan) -> str:
     if assumed is ROLE_QUEUE:
-        return "Give the roles their real 'Priority' under 'properties:'."
+        return "If the roles differ in priority, add that to each, as in:  properties: {Priority: 3000}"
     ids = ", ".join(f"{node}: {{Id: {number}}}" for number, node in enumerate(plan.nodes_by_id, 1))
     return f"State the IDs that Get-ClusterNode shows under 'cluster:', as in:  node_properties: {{{ids}}}"
 

@@ -1,6 +1,6 @@
 """Checks a run against its scenario's `expect:` section and lists each unmet expectation."""
 
-from collections.abc import Callable, Iterable, Iterator
+from collections.abc import Callable, Container, Iterable, Iterator
 from functools import partial
 
 from msgspec.structs import replace
@@ -135,11 +135,7 @@ def _check_changes(monitor: Monitor, judged: Judge) -> Iterable[Failure]:
         command = monitor.commands[record.event.command]
         judgment = judged(write)
         label = command.label or f"step {command.step}"
-        if invariant is Invariant.SO_FAR and (
-            judgment.fate is Fate.PENDING
-            or (judgment.fate is Fate.UNPROTECTED and command.by != OPERATOR and write not in state)
-            or is_unavoidable_loss(monitor, write, judgment)
-        ):
+        if invariant is Invariant.SO_FAR and is_accepted_so_far(monitor, write, judgment, state):
             continue
         is_tolerated = (
             judgment.fate is Fate.REJECTED and (command.must_fail or invariant is not Invariant.SURVIVE)
@@ -153,6 +149,16 @@ def _check_changes(monitor: Monitor, judged: Judge) -> Iterable[Failure]:
                 failure = _fail_write(label, (Fate.KEPT, Fate.SUPERSEDED), judgment)
             failed[label] = _locate(failure, monitor, write)
     return failed.values()
+
+
+def is_accepted_so_far(monitor: Monitor, write: int, judged: Judgment, state: Container[int] = ()) -> bool:
+    """Whether a write may still be saved, or is an application's own affair. `state`: those that are not."""
+    is_by_application = monitor.commands[monitor.records[write].event.command].by != OPERATOR
+    return (
+        judged.fate is Fate.PENDING
+        or (judged.fate is Fate.UNPROTECTED and is_by_application and write not in state)
+        or is_unavoidable_loss(monitor, write, judged)
+    )
 
 
 def name_finished_answer(event: Write) -> str:

@@ -310,7 +310,8 @@ def list_unchecked_state(monitor: Monitor) -> Iterator[ScenarioNote]:
             yield make_warning(rule, "steps", text)
 
     # A fault takes no `fails: true`, and a command that only starts the service has not failed.
-    for step, node in () if monitor.is_disturbed else sorted(monitor.facts.failed_joins):
+    is_excused = monitor.is_disturbed or monitor.is_final_state_unknown  # the second cluster may have taken it
+    for step, node in () if is_excused else sorted(monitor.facts.failed_joins):
         problem = f"{node} did not join the cluster, so the next steps ran without it."
         advice = f"If that is intended, set 'accept_warnings: [{REJECTED_COMMAND}]'."
         yield make_step_warning(REJECTED_COMMAND, step, problem, advice=advice)

@@ -30,6 +30,7 @@ from failsim.sql_server.instance import DEFAULT_INSTANCE, find_instances
 from failsim.sql_server.placement import list_installed
 from failsim.sql_server.standard_registry import standard_registry
 from failsim.sql_server.template import ALWAYS_ON_SINCE, Installation
+from failsim.syntax.note_wording import Weight
 from failsim.syntax.yaml_document import YamlNode, merge_nodes, quoted, suggest_closest, to_yaml_node
 
 _NAME_PROPERTIES = ("Name", "DnsName")
@@ -92,8 +93,9 @@ def expand_sql_server(
         if unlisted and len(listed) > 1 and not _names_instance(item, nodes):
             groups[sql.group].warn(
                 f"replicas.{sql.group}",
-                f"'replicas' omits {unlisted}, which may or may not have a replica of {sql.group}; list each "
+                f"'replicas' omits {unlisted}, but every node is simulated as a replica of {sql.group}; list each "
                 "node, with 'commit: asynchronous' if it has no replica, so that only a forced failover can use it",
+                Weight.LATENT,
             )
 
     # The default instance's resource is called SQL Server, but its role is not.
