@@ -32,7 +32,11 @@ def test_saving_at_shutdown_is_a_lost_update(stop):
     assert result.passed is False
     assert "Lost update" in result.failures[0]
     assert result.overwrites[0].lost == next(iter(result.writes["edit"])).id
-    assert sim.result({"writes": {"edit": "superseded"}}).passed
+    expected = sim.result({"writes": {"edit": "superseded"}})
+    assert (expected.meets_expectations, [note.code for note in expected.failing_warnings]) == (
+        True,
+        ["stale-overwrite"],
+    )
     assert_export_is_the_same(sim)
 
 

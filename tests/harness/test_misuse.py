@@ -42,12 +42,12 @@ def test_a_loss_fails_whatever_the_cluster_expects(changes):
 
 
 @pytest.mark.parametrize(("changes", "passed"), [("survive", True), ("survive-so-far", False)])
-def test_an_overwrite_is_always_listed_but_fails_only_the_default(changes, passed):
+def test_an_overwrite_is_always_listed_but_breaks_only_the_default_expectation(changes, passed):
     sim = simulate(service())
     edit(sim, "Port", 8080)
     sim.do(MOVE)
     for result in (sim.result({"changes": changes}), export_and_run(sim, {"changes": changes})):
-        assert (result.passed, len(result.overwrites)) == (passed, 1)
+        assert (result.meets_expectations, len(result.overwrites)) == (passed, 1)
 
 
 def without_argument():

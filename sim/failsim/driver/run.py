@@ -54,6 +54,7 @@ from failsim.history.account import (
     make_unnoticed_entry,
 )
 from failsim.history.events import FORMAT, AnyEvent
+from failsim.history.expect import Expect
 from failsim.history.ledger import Ledger
 from failsim.history.run_facts import Ending
 from failsim.registry import EMPTY, KeyTree, physical
@@ -218,7 +219,7 @@ class ActiveRun:
         end = self.limit.find(world)
         unfinished = list_unfinished(world, self.scenario.steps)
         audit_run(world)
-        doubt_expectations(world, self.scenario.expect)
+        doubt_expectations(world, self.scenario.expect, world.ledger)
         add_notes(world, *list_for_end(world))
         if self.limit.until is not None and world.ledger.run_setup.ending is not Ending.UNJUDGED:
             world.ledger.learn(is_recovering=not is_quiescent(world))
@@ -231,20 +232,13 @@ class ActiveRun:
             world.ledger.note(Entry(Status.UNRESOLVED, Location(0), "another timing", why, remedy, code=RECORDED))
         if self.scenario.failure_rates and not any(name.startswith("mtbf/") for name in world.choices.taken):
             world.ledger.note(RATES_NOT_COVERED)
-        if self.scenario.expect.quorum == "kept" and (fault := find_unnoticed_fault(world.cluster)):
-            self._record_unresolved(make_unnoticed_entry(f"the run ends before {fault}"), end)
-        if forced_quorum.is_second_cluster_alone(world.cluster):
-            self._record_unresolved(SECOND_CLUSTER_REMAINS, end)
+        for entry in list_unconfirmed(world, self.scenario.expect):
+            world.ledger.note(entry)
+            world.recorder.emit(events.PassedOver, end, None, (), describe_unconfirmed(entry))
 
         fields = {"reason": "until", "unfinished": unfinished, "problems": self.scenario.problems}
         world.recorder.emit(events.End, end, None, (), fields)
         return world.recorder.take()
-
-    def _record_unresolved(self, entry: Entry, at: int) -> None:
-        """Record why the whole run is inconclusive. The history gets it too, because it can be judged from a file."""
-        self.world.ledger.note(entry)
-        fields = {"step": 0, "line": 0, "text": entry.text, "why": entry.why}
-        self.world.recorder.emit(events.PassedOver, at, None, (), fields)
 
     @property
     def missed(self) -> tuple[str, ...]:
@@ -252,6 +246,19 @@ class ActiveRun:
         first = len(self.scenario.steps)
         waiting = (pending.effect.index - first for pending in self.world.clock.pending.under(AwaitStep))
         return tuple(self.fault_choices[index] for index in sorted(waiting) if index >= 0)
+
+
+def list_unconfirmed(world: World, expect: Expect) -> Iterator[Entry]:
+    """Yield why a run that ends now is inconclusive as a whole."""
+    if expect.quorum == "kept" and (fault := find_unnoticed_fault(world.cluster)):
+        yield make_unnoticed_entry(f"the run ends before {fault}")
+    if forced_quorum.is_second_cluster_alone(world.cluster):
+        yield SECOND_CLUSTER_REMAINS
+
+
+def describe_unconfirmed(entry: Entry) -> dict[str, Any]:
+    """Return the fields of its event. The history gets one too, because it can be judged from a file."""
+    return {"step": 0, "line": 0, "text": entry.text, "why": entry.why}
 
 
 def _make_settings(scenario: Scenario, until: int | None) -> WorldSettings:

@@ -18,10 +18,11 @@ from msgspec.structs import replace
 from failsim.commands.arguments import find_name
 from failsim.commands.requests import Command, Shell
 from failsim.driver.execution.registry_commands import resolve_outcome
+from failsim.driver.execution.step_checks import doubt_expectations
 from failsim.driver.execution.steps import RunStep
 from failsim.driver.handlers.forced_quorum import list_lost_images
 from failsim.driver.quiescence import is_quiescent
-from failsim.driver.run import RunError, list_unfinished
+from failsim.driver.run import RunError, describe_unconfirmed, list_unconfirmed, list_unfinished
 from failsim.explore.runs.rerun import get_run_monitor
 from failsim.harness.callbacks import Condition
 from failsim.harness.findings import Findings
@@ -120,8 +121,14 @@ class Session:
         lost = [
             monitor.take(events.ImageDamaged(id=next(ids), at=world.now, **each)) for each in list_lost_images(world)
         ]
+        doubt_expectations(world, monitor.begin.expect, monitor)
+        unconfirmed = []
+        for entry in list_unconfirmed(world, monitor.begin.expect):
+            monitor.note(entry)
+            event = events.PassedOver(id=next(ids), at=world.now, **describe_unconfirmed(entry))
+            unconfirmed.append(monitor.take(event))
         end = events.End(id=next(ids), at=world.now, reason="until", unfinished=unfinished, problems=problems)
-        return (monitor.begin, *world.recorder.after(1), *lost, monitor.take(end))
+        return (monitor.begin, *world.recorder.after(1), *lost, *unconfirmed, monitor.take(end))
 
     def check_thread(self) -> None:
         if current_thread() not in (self._thread, self.guest):

@@ -11,6 +11,7 @@ from failsim.driver.execution.completion import StepEffect
 from failsim.history.account import UNKNOWN_VALUE, WITNESS_RESOURCE, Entry, Location, Status
 from failsim.history.events import Checked, Mismatch
 from failsim.history.expect import Expect
+from failsim.history.ledger import Ledger
 from failsim.history.mismatches import find_mismatches, list_undecided
 
 
@@ -53,14 +54,14 @@ def check_failure(world: World, index: int) -> None:
         world.emit(Checked, None, step=index + 1, within=0.0, unmet=unmet)
 
 
-def doubt_expectations(world: World, expect: Expect) -> None:
+def doubt_expectations(world: World, expect: Expect, ledger: Ledger) -> None:
     """Make the run inconclusive if it expects something that the simulation cannot tell."""
-    _doubt_witness_state(world, expect)
+    _doubt_witness_state(world, expect, ledger)
     for why in list_undecided(world.ledger, expect):
-        world.ledger.note(Entry(Status.UNRESOLVED, Location(0), "expect", why, why.remedy, code=UNKNOWN_VALUE))
+        ledger.note(Entry(Status.UNRESOLVED, Location(0), "expect", why, why.remedy, code=UNKNOWN_VALUE))
 
 
-def _doubt_witness_state(world: World, expect: Expect) -> None:
+def _doubt_witness_state(world: World, expect: Expect, ledger: Ledger) -> None:
     """Make the run inconclusive if it expects a state of the witness's resource while the witness has failed."""
     cluster = world.cluster
     name = world.plan.witness_resource
@@ -68,7 +69,7 @@ def _doubt_witness_state(world: World, expect: Expect) -> None:
     if name and name in expect.resources and not (name in expect.implied or is_working or cluster.witness_stopped):
         why = f"the state of {name} is not simulated after the witness has failed"
         remedy = "expect 'quorum' or a role instead"
-        world.ledger.note(Entry(Status.UNRESOLVED, Location(0), name, why, remedy, code=WITNESS_RESOURCE))
+        ledger.note(Entry(Status.UNRESOLVED, Location(0), name, why, remedy, code=WITNESS_RESOURCE))
 
 
 def _list_unmet(world: World, index: int) -> tuple[Mismatch, ...]:
@@ -82,7 +83,7 @@ def _check_state(world: World, _: RunningOperation, effect: CheckState) -> bool:
     within = world.steps[effect.index].within
     if unmet and within and world.now < effect.deadline:
         return False
-    doubt_expectations(world, world.steps[effect.index].expect or Expect())
+    doubt_expectations(world, world.steps[effect.index].expect or Expect(), world.ledger)
     world.emit(Checked, None, step=effect.index + 1, within=within / 1e6, unmet=unmet)
     return True
 
