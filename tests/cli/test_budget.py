@@ -27,7 +27,7 @@ from tests.support.suite_project import (
     save,
 )
 
-COUNTS = "1 proved for every timing, and 1 sampled"
+COUNTS = "1 proved for every timing and 1 sampled"
 FASTER_START = """
 cluster:
   release: 2012 R2
@@ -100,18 +100,18 @@ def test_a_sample_does_not_show_that_an_expected_failure_is_gone():
 
 def test_a_budget_needs_a_search():
     save(a=PASSES)
-    result = call("report suite --budget 5")
-    assert (result.exit_code, "add --check" in result.stderr) == (2, True)
+    result = call("report suite --budget 5 --no-check")
+    assert (result.exit_code, "remove it or --no-check" in result.stderr) == (2, True)
 
 
 @pytest.mark.slow
 def test_the_sample_alone_finds_that_a_faster_start_exhausts_the_failovers():
     Path("cluster.yaml").write_text(FASTER_START, "utf-8")
-    assert call("init cluster.yaml --suite").exit_code == 0
+    assert call("init cluster.yaml --suite --no-check").exit_code == 0
     words = "report scenarios/retry.yaml --strict --format junit"
     assert call(f"{words} --check --budget 1").exit_code == 0
     Path("cluster.yaml").write_text(FASTER_START.replace("58s", "47s"), "utf-8")
-    assert (call(words).exit_code, call(f"{words} --check --budget 1").exit_code) == (0, 1)
+    assert (call(f"{words} --no-check").exit_code, call(f"{words} --check --budget 1").exit_code) == (0, 1)
 
 
 @pytest.mark.slow
@@ -157,7 +157,7 @@ SCRIPTED = PASSES.replace("[{fault", "[{at: {between: [1s, 60s]}, fault").replac
 def test_a_sample_does_not_pass_what_a_proof_would_not(guess, test):
     Path("cluster.yaml").write_text(CLUSTER.replace("release", f"{guess}release"), "utf-8")
     save(a=test)
-    assert [call(f"check suite --budget {size}").exit_code for size in (100_000, 1)] == [3, 3]
+    assert [call(f"check suite --budget {size}").exit_code for size in (100_000, 1)] == ([3, 3] if guess else [1, 1])
 
 
 def test_the_clock_does_not_shorten_a_sample_that_can_pass(monkeypatch):
@@ -188,12 +188,12 @@ def test_the_advice_to_accept_repeats_the_budget():
     save(a=PASSES + table)
     Path("suite/roles.csv").write_text("role,kind,item,value\n,fails,a,nodes: N1\n", "utf-8")
     words = "report suite --check --budget 90000 --format junit"
-    assert "--accept --check --budget 90000" in call(words).stdout
+    assert "--accept --budget 90000" in call(words).stdout
     Path("suite/a.yaml").unlink()
-    assert call("init cluster.yaml --suite").exit_code == 0
+    assert call("init cluster.yaml --suite --no-check").exit_code == 0
     Path("cluster.yaml").write_text(CLUSTER.replace("Till: {}", "Till: {timing: {resource_online: 60s}}"), "utf-8")
     result = call(words.replace("suite", "scenarios/crash.yaml"))
-    assert (result.exit_code, "--accept --check --budget 90000" in result.stdout) == (1, True)
+    assert (result.exit_code, "--accept --budget 90000" in result.stdout) == (1, True)
 
 
 def test_the_sample_has_an_optional_fault_at_the_start():

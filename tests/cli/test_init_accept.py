@@ -160,7 +160,8 @@ def test_alike_roles_are_searched_once_and_only_after_a_short_outage(choose_test
 def test_a_failure_with_one_next_owner_is_recorded(choose_tests: Callable[..., None]) -> None:
     """Neither the default run nor the slowest one puts Intake in another site than its volume."""
     choose_tests("anti-affinity")
-    init("""cluster:
+    init(
+        """cluster:
   release: 2022
   nodes: [N1, N2, N3, N4]
   sites: {East: [N1, N2], West: [N3, N4], Office: [witness]}
@@ -171,13 +172,15 @@ def test_a_failure_with_one_next_owner_is_recorded(choose_tests: Callable[..., N
     Volume: {type: Cluster Shared Volume, storage: SAN}
     Intake: {type: Virtual Machine, storage: Volume, properties: {AntiAffinityClassNames: [Apart]}}
     Claims: {type: Virtual Machine, storage: Volume, properties: {AntiAffinityClassNames: [Apart]}}
-""")
+""",
+        "--budget 2000",
+    )
     assert 'Intake,fails,anti-affinity,roles: Intake,"failsim [only with some timings: ' in read()
     assert report("--check --budget 2000").exit_code == 0
 
 
 @pytest.mark.slow
-@pytest.mark.parametrize("budget", [1, 50_000])
+@pytest.mark.parametrize("budget", [1, pytest.param(50_000, marks=pytest.mark.long)])
 def test_a_limit_that_ci_finds_exceeded_can_be_accepted(choose_tests: Callable[..., None], budget: int) -> None:
     """Only a fast start exhausts the failovers. With a budget of 1, the sample finds that."""
     choose_tests("retry")
@@ -194,7 +197,7 @@ def test_a_limit_that_ci_finds_exceeded_can_be_accepted(choose_tests: Callable[.
 """
     options, faster = f"--check --budget {budget}", cluster.replace("58s", "20s")
     init(cluster)
-    assert f"--accept {options}\n" in init(faster, options)
+    assert "--accept\n" in init(faster, options)
     assert report(options).exit_code == 1
     assert "each outage in retry goes from" in init(faster, f"--accept {options}")
     assert report(options).exit_code == 0
@@ -341,16 +344,16 @@ expect: {quorum: kept}
 """,
         encoding="utf-8",
     )
-    init(options="--accept")
+    init(options="--accept --no-check")
     assert ",fails," not in read()
-    init(options="--accept --check")
+    init(options="--accept")
     assert (',fails,race,quorum,"failsim [only with some timings: ' in read(), report("--check").exit_code) == (
         True,
         0,
     )
     assert "nothing to accept" in init(options="--accept")
     edit("[1s, 400s]", "[300s, 400s]", race)
-    assert "nothing to accept" in init(options="--accept --check --budget 1")  # only a sample
+    assert "no longer fails" not in init(options="--accept --budget 1")  # only a sample
     assert "race no longer fails (quorum)" in init(options="--accept")
 
 

@@ -40,7 +40,7 @@ def test_similar_passes_share_a_timeline_and_keep_their_own_results():
 def test_a_pass_has_a_timeline_to_link_to_even_if_that_test_fails():
     text = Path("suite/crash.yaml").read_text("utf-8")
     save(crash=text.replace("online: true", "node: N3"))
-    files = report("suite --jobs 1")
+    files = report("suite --jobs 1 --no-check")
     assert [name for name, problems in read_junit().items() if not problems] == ["crash-vm3"]
     assert list_timelines(files) == [f"crash-vm{number}.html" for number in (1, 2, 4, 5)]
     assert 'href="./crash-vm1.html"' in files["crash-vm3.html"]

@@ -36,7 +36,10 @@ from tests.support.suite_project import (
 def test_the_log_has_a_line_for_a_pass_and_the_cause_of_a_failure():
     save(a=PASSES, b=FAILS)
     result, verbose = call("report suite --strict"), call("report suite --strict --verbose --out failsim-reports")
-    lines, last = result.stderr.splitlines(), f"FAIL: 1 of 2 scenarios failed; 1 passed. First failure: {HEADLINE}.\n"
+    lines, last = (
+        result.stderr.splitlines(),
+        f"FAIL: 1 of 2 scenarios failed; 1 passed; 1 proved for every timing. First failure: {HEADLINE}.\n",
+    )
     assert (result.exit_code, result.stdout, verbose.stderr.endswith(last)) == (1, last, True)
     assert lines[:2] == [f"[1/2] {Path('suite/a.yaml')}: PASS", f"[2/2] {Path('suite/b.yaml')}: FAIL"]
     assert ("For the full timeline" in result.stderr, "For the full timeline" in verbose.stderr) == (False, True)
@@ -95,8 +98,13 @@ def test_an_expected_failure_is_shown_but_does_not_fail(command):
     save(known=FAILS + MARK, repaired=PASSES + MARK)
     several = call(f"{command} suite")
     text = " ".join(several.output.split())
-    assert (several.exit_code, text.count("N1 has no spare"), text.count("remove its 'expected_failure'")) == (0, 1, 1)
-    assert text.endswith("PASS: 1 of 2 scenarios passed; 1 expected failure.")
+    hints = 0 if command.startswith("sweep") else 1  # only a proof shows that a failure is gone
+    assert (several.exit_code, text.count("N1 has no spare"), text.count("remove its 'expected_failure'")) == (
+        0,
+        1,
+        hints,
+    )
+    assert "PASS: 1 of 2 scenarios passed; 1 expected failure" in text.rpartition(". ")[2]
 
     alone = call(f"{command} suite/known.yaml")
     assert (alone.exit_code, "This failure is expected: N1 has no spare" in alone.output) == (0, True)
@@ -204,7 +212,7 @@ def test_a_known_failure_needs_a_finished_check(command, outages, limit, code):
 
 
 @pytest.mark.parametrize(
-    ("flag", "other", "code", "hints"), [("--check", PASSES, 0, 1), ("", PASSES, 0, 0), ("--check", FAILS, 1, 0)]
+    ("flag", "other", "code", "hints"), [("", PASSES, 0, 1), ("--no-check", PASSES, 0, 0), ("", FAILS, 1, 0)]
 )
 def test_only_a_proven_improvement_is_to_be_accepted(flag, other, code, hints):
     save_known_failure(2)
@@ -226,7 +234,7 @@ def test_a_known_failure_whose_check_never_starts_is_inconclusive(monkeypatch, c
     result = call("report suite --check --within 60s --jobs 1 --format junit")
     assert (result.exit_code, "a.yaml: PASS" in result.stderr) == (3, True)
     assert "b.yaml::cluster: INCONCLUSIVE: only expected failures were found" in result.stderr
-    assert result.stdout.count("Raise --within, or add --budget") == 1
+    assert result.stdout.count("Raise --within, or give each test a smaller --budget") == 1
 
 
 @pytest.mark.long
@@ -295,6 +303,6 @@ def test_a_long_check_says_that_it_is_still_running(monkeypatch):
 
 
 def test_a_check_makes_only_the_searches_that_its_report_shows(monkeypatch):
-    save(a=CRASH + "expect: {anomalies: []}\n")
+    save(a=CRASH + "for_each: cluster\nexpect: {anomalies: []}\n")
     monkeypatch.setattr("failsim.explore.check.run_availability_search", None)
     assert call("report suite --check --format junit").exit_code == 0

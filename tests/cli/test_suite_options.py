@@ -40,10 +40,9 @@ def is_in_every_report(text):
 
 
 @pytest.mark.parametrize("command", ["run", "check", "sweep --seeds 2 --jobs 1", REPORT, f"{REPORT} --check"])
-def test_only_strict_fails_on_a_warning(call, command):
+def test_strict_fails_on_a_warning_that_is_otherwise_a_doubt(call, command):
     ineffective = "steps: [{fault: boot, node: N2}]"
-    code, text = call(command, ineffective)
-    assert (code, "Warning: " in text) == (0, True)
+    assert call(command, ineffective)[0] == 3
     assert call(f"{command} --strict", ineffective)[0] == 1
     assert call(f"{command} --strict", "steps: [{wait: 1s}]")[0] == 0
 
@@ -51,9 +50,9 @@ def test_only_strict_fails_on_a_warning(call, command):
 @pytest.mark.slow
 def test_a_report_says_which_timings_it_tried(call):
     optional = "steps: [{wait: 1min}]\nmay: [{fault: crash, node: N1}]"
-    code, text = call(REPORT, optional)
+    code, text = call(f"{REPORT} --no-check", optional)
     assert (code, "Only one timing" in text, is_in_every_report("Only one timing")) == (0, True, True)
-    assert call(f"{REPORT} --check", optional)[0] == 1
+    assert call(REPORT, optional)[0] == 1
     assert is_in_every_report("shows a timing that fails")
 
 

@@ -50,7 +50,7 @@ def test_a_suite(dask):
         files = {path.name: path.read_bytes() for path in Path(str(number)).iterdir()}
         results.append((result.exit_code, result.stderr.splitlines()[-1], files))
     assert results[0] == results[1] == results[2]
-    assert "2 proved for every timing, and 3 sampled" in results[0][1]
+    assert "2 proved for every timing and 3 sampled" in results[0][1]
 
 
 def test_a_shared_search(dask):
@@ -60,7 +60,7 @@ def test_a_shared_search(dask):
         result = call(f"report scenarios --check --strict --budget 300 --out {number} {workers}")
         results.append((result.exit_code, {path.name: path.read_bytes() for path in Path(str(number)).iterdir()}))
     assert results[0] == results[1] == results[2]
-    assert "0 proved for every timing, and 3 sampled" in result.stderr
+    assert "; 3 sampled" in result.stderr
 
 
 def test_a_review(dask, monkeypatch):

@@ -8,7 +8,6 @@ from msgspec.structs import replace
 import failsim
 from failsim.explore.checker.search import AT_MOST
 from failsim.explore.reruns import deciding, list_order
-from failsim.gate.suite_limits import STRICT_CHECK
 from failsim.gate.suite_parts import judge_test
 from failsim.limits.time_limit import Limits, check_within
 from failsim.report.result_summary import summarize_run
@@ -65,7 +64,7 @@ def test_other_orders_cost_no_search_in_an_unchanged_suite_or_in_init(monkeypatc
     monkeypatch.setattr(list_order, "check", None)
     assert report(build(CRASH, ONLINE, is_in_suite=True)).passed
     assert report(build(CRASH, ON_B, "ACB", is_in_suite=True, known_failures=("resources: S",))).expected_failure
-    assert report(build(CRASH, ON_B), STRICT_CHECK).passed
+    assert report(build(CRASH, ON_B), RunSettings(check=True, strict=True, reruns=())).passed
 
 
 def test_a_replay_keeps_the_profile_of_its_token(tmp_path):

@@ -103,7 +103,7 @@ def save(cluster):
 
 def assert_law(cluster, changes):
     save(cluster)
-    assert CliRunner().invoke(main, ["init", "--suite"], catch_exceptions=False).exit_code == 0
+    assert CliRunner().invoke(main, ["init", "--suite", "--no-check"], catch_exceptions=False).exit_code == 0
     before, plan = review(), cluster.load().cluster
     assert passes()
 

@@ -59,7 +59,7 @@ def create_suite(**changes):
     write_cluster(**changes)
     table = Path("scenarios/roles.csv")
     table.unlink(missing_ok=True)
-    result = CliRunner().invoke(init, ["cluster.yaml", "--suite"], catch_exceptions=False)
+    result = CliRunner().invoke(init, ["cluster.yaml", "--suite", "--no-check"], catch_exceptions=False)
     assert result.exit_code == 0, result.output
     return table.read_text("utf-8")
 

@@ -60,7 +60,7 @@ ENCODINGS = (("utf-8", ""), ("utf-8", "\ufeff"), ("cp1252", ""), ("utf-16-le", "
 
 
 def run_init(*options):
-    result = call("init", "cluster.yaml", "--suite", *options)
+    result = call("init", "cluster.yaml", "--suite", "--no-check", *options)
     assert result.exit_code == 0, (result.output, result.exception)
     return result.output
 

@@ -15,7 +15,6 @@ from failsim.syntax.note_wording import read_stored_note
 from tests import sizes
 from tests.pytest_plugin.conftest import QUIET
 from tests.support.command_line import called
-from tests.support.runs import run_once
 
 CLUSTER = {"release": 2022, "nodes": ["N1", "N2"], "groups": {"Shop": {"resources": {"Till": {}}}}}
 STEPS = [
@@ -79,7 +78,7 @@ def test_every_interface_gives_the_same_results(project, capsys, monkeypatch, se
     names = write_suite(project, random)
     strict, check = ["--strict"] * is_strict, ["--check"] * is_checked
 
-    judge = failsim.check if is_checked else run_once
+    judge = failsim.check if is_checked else failsim.run
     results = {Path(each.file): judge(each, strict=is_strict) for each in failsim.find_scenarios("suite")}
     expected = {file: (each.passed, sorted(note.text for note in each.all_warnings)) for file, each in results.items()}
     assert {Path(str(file).partition("::")[0]) for file in results} == names
@@ -92,17 +91,17 @@ def test_every_interface_gives_the_same_results(project, capsys, monkeypatch, se
         for each in json.loads(out)
     }
 
-    # JUnit and pytest count an inconclusive result as a failure.
+    # An inconclusive result is an error in JUnit, and a failure in pytest.
     expected = {file: (passed is True, list_warnings(*warnings)) for file, (passed, warnings) in expected.items()}
     reported, out, err = called(capsys, "report", "suite", "--out", "out", "--format", "junit", *strict, *check)
     assert reported == code, out + err
     assert expected == {
-        Path(suite.get("file")): (suite.get("failures") == "0", list_warnings(*suite.itertext()))
+        Path(suite.get("file")): (suite.get("failures") == suite.get("errors") == "0", list_warnings(*suite.itertext()))
         for suite in ElementTree.parse("out/junit.xml").getroot()
     }
 
     options = ["suite", *(flag.replace("--", "--failsim-") for flag in strict + check)]
-    keys = ["-ofailsim_scenarios=suite", f"-ofailsim_strict={is_strict}", f"-ofailsim_check={is_checked}"]
+    keys = ["-ofailsim_scenarios=suite", f"-ofailsim_strict={is_strict}", *["-ofailsim_check=true"] * is_checked]
     recorded = project.pytester.inline_run(*QUIET, *random.choice([options, keys]))
     files = {call.item.nodeid: Path(call.item.scenario.file) for call in recorded.getcalls("pytest_itemcollected")}
     assert expected == {

@@ -95,5 +95,7 @@ def test_a_golden_verdict_in_any_folder_marks_regression_limits(project: Project
     options = "a.yaml", "-o", "failsim_verdicts=saved"
     result = project.run(*options, "--failsim-strict", "-v")
     result.assert_outcomes(failed=1)
+    project.write("a.yaml", HYPER_V % "" + test + "limits: regression\n")
     project.run(*options, "--failsim-update").assert_outcomes(passed=1)
+    project.write("a.yaml", HYPER_V % "" + test)
     project.run(*options, "--failsim-strict").assert_outcomes(passed=1)

@@ -88,57 +88,11 @@ def test_name_that_matches_nothing_is_an_error(project: Project, named: str) -> 
     assert f"matches '{named}'" in said
 
 
-def test_a_scenario_that_expects_nothing_warns(project: Project) -> None:
-    """It cannot fail, and looks like a test; a golden verdict makes it one."""
-    project.write("tox.ini", "[pytest]\nfilterwarnings = always::pytest.PytestWarning\n")
+def test_a_loss_that_nothing_expects_fails_and_gets_no_golden_verdict(project: Project) -> None:
     project.write("scenarios/one.yaml", EDIT.split("expect:", maxsplit=1)[0])
-    result = project.run("scenarios")
-    result.assert_outcomes(passed=1, warnings=1)
-    result.stdout.fnmatch_lines(
-        ["*scenarios/one.yaml has no expectations, and edit is lost; add 'expect:', *--failsim-update*"]
-    )
-    project.run("scenarios", "--failsim-update")
-    project.run("scenarios").assert_outcomes(passed=1, warnings=0)
-
-
-@pytest.mark.long
-@pytest.mark.slow
-def test_labels_titles_files_and_a_marker_select(project: Project) -> None:
-    project.write("s/one.yaml")
-    project.write("s/two.yaml", EDIT.replace("as: edit", "as: tweak").replace("{edit:", "{tweak:"))
-    for arguments, passed in (
-        (("-k", "tweak"), 1),
-        (("-k", "manual"), 2),
-        (("-k", "two"), 1),
-        (("-m", "failsim"), 2),
-        (("-m", "not failsim"), 0),
-    ):
-        project.run("s", *arguments).assert_outcomes(passed=passed, deselected=2 - passed)
-
-
-@pytest.mark.slow
-def test_project_without_scenarios_has_no_overhead(project: Project) -> None:
-    """Nothing of failsim's own dependencies is imported, and warnings as errors find none."""
-    project.write(
-        "test_it.py",
-        "import sys\n\ndef test_it():\n"
-        "    heavy = {'msgspec', 'yaml', 'simpy', 'rich', 'click', 'matplotlib', 'failsim.api', 'failsim.registry'}\n"
-        "    assert not heavy & set(sys.modules)\n",
-    )
-    project.write("data.yaml", "a: 1\n")
-    project.alone("-W", "error").assert_outcomes(passed=1)
-
-
-# --- what a failure says ------------------------------------------------------------------------------------------
-
-
-def failing(result: pytest.RunResult) -> str:
-    """The part of the output about failures, without what differs from run to run."""
-    text = "\n".join(line.rstrip() for line in result.outlines)
-    shown = text[text.index("= FAILURES =") :]
-    shown = shown[shown.index("\n") + 1 :]
-    ended = re.sub(r"=+( .* in )\d+\.\d+s.* =+", lambda last: f"{last[1]}0.00s ".center(80, "="), shown)
-    return ended.strip("\n") + "\n"
+    result = project.run("scenarios", "--failsim-update")
+    result.assert_outcomes(failed=1)
+    result.stdout.fnmatch_lines(["*Port = 8080 is lost*", "1 not written*"])
 
 
 def test_failure_shows_the_timeline(project: Project) -> None:
@@ -188,7 +142,7 @@ def test_invalid_scenario_is_a_one_line_error_with_its_location(project: Project
     result = project.run("scenarios", "--continue-on-collection-errors")
     result.assert_outcomes(passed=1, errors=1)
     result.stdout.fnmatch_lines(
-        ["scenarios/bad.yaml:10:7: unknown key 'prefered_owners' in 'Print Group'; did you mean 'preferred_owners'*"]
+        ["scenarios/bad.yaml:*:7: unknown key 'prefered_owners' in 'Print Group'; did you mean 'preferred_owners'*"]
     )
     assert "Traceback" not in result.stdout.str()
 
@@ -303,20 +257,24 @@ expect: {writes: {port: kept}}
 
 
 @pytest.mark.slow
-def test_every_schedule_is_explored_on_request(project):
+def test_every_timing_is_checked_unless_that_is_turned_off(project):
     """Run once, the edit is saved long before the crash; it may also come just before it."""
     project.write("open.yaml", OPEN)
-    once = project.run("open.yaml")
+    once = project.run("open.yaml", "-ofailsim_check=false")
     once.assert_outcomes(passed=1)
-    once.stdout.fnmatch_lines(["failsim: scenarios that ran with only one of their possible timings: 1;*"])
-    every = project.run("open.yaml", "--failsim-check", "-m", "failsim_open")
+    once.stdout.fnmatch_lines(["failsim: 1 tried in only one timing"])
+    every = project.run("open.yaml", "-m", "failsim_open")
     every.assert_outcomes(failed=1)
     loss = "Port = 8080 is lost, because NODE1 crashed at 20 s, before the cluster saved it"
     every.stdout.fnmatch_lines([loss, "To repeat this run:", "  failsim replay fs1-*"])
 
 
 def test_each_variant_is_a_test_with_its_own_golden_verdict(project: Project) -> None:
-    project.write("one.yaml", EDIT + "matrix: {timing: [{node_boot: 10s}, {node_boot: 20s}]}\n")
+    project.write(
+        "one.yaml",
+        EDIT
+        + "matrix: {timing: [{resource_online: 1s, resource_offline: 1s}, {resource_online: 2s, resource_offline: 1s}]}\n",
+    )
     project.run("one.yaml", "--failsim-update").assert_outcomes(passed=2)
     assert sorted(path.name for path in project.folder.rglob("one.*.txt")) == ["one.timing1.txt", "one.timing2.txt"]
     project.run("one.yaml", "-k", "timing2").assert_outcomes(passed=1, deselected=1)

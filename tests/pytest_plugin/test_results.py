@@ -76,16 +76,16 @@ def test_a_failing_probe_is_shown_without_a_search(project, monkeypatch, argumen
     result.stdout.fnmatch_lines(["*Till goes offline *LOST", "*Kept phases were sampled.*"])
 
 
-@pytest.mark.parametrize("options", [[], ["--failsim-check"]])
-def test_an_edit_that_needs_a_fast_stop_or_start_fails_a_strict_test(project, options):
+@pytest.mark.parametrize("options", [[], ["--failsim-strict"]])
+def test_an_edit_that_needs_a_fast_stop_or_start_does_not_pass(project, options):
     edit = do(EDIT, at={"between": ["53s", "90s"]}, as_="edit")
     shop = nodes("A", "B", release=2022).key(r"SOFTWARE\Shop", Port=80)
     shop = shop.role("Shop", service="Till", disks=["Data"], checkpoints=[r"SOFTWARE\Shop"])
     restart = do("Stop-ClusterGroup Shop", at="20s"), do("Start-ClusterGroup Shop", at="50s")
     project.write("late.yaml", shop.steps(*restart, edit).expect(changes="survive").to_yaml())
-    result = project.run("late.yaml", "--failsim-strict", *options)
+    result = project.run("late.yaml", *options)
     result.assert_outcomes(failed=1)
-    result.stdout.fnmatch_lines(["*unmeasured-duration*is lost if Data takes*"])
+    result.stdout.fnmatch_lines(["*is lost if Data takes*"])
 
 
 def test_a_result_does_not_outlive_its_test(project, monkeypatch):
@@ -121,8 +121,8 @@ def test_it():
     assert TITLE not in result.stdout.str()
 
 
-def test_the_warning_of_a_file_without_expectations_names_its_loss(project):
+def test_a_file_without_expectations_fails_with_its_loss(project):
     project.write("a.yaml", FILES["unchecked.yaml"].to_yaml())
-    result = project.run("a.yaml", "-W", "default")
-    result.assert_outcomes(passed=1, warnings=1)
-    result.stdout.fnmatch_lines(["*a.yaml has no expectations, and Port = 81 is stranded; add 'expect:'*"])
+    result = project.run("a.yaml")
+    result.assert_outcomes(failed=1)
+    result.stdout.fnmatch_lines(["*Port = 81 is stranded*"])

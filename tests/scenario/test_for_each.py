@@ -82,7 +82,7 @@ def test_only_a_listed_failure_is_expected(load, tmp_path, monkeypatch, command,
 @pytest.mark.parametrize(("recorded", "advice"), [(1, "RestartDelay of Web from 9000 ms back to 1 ms"), (9000, "")])
 def test_the_next_step_restores_only_what_has_changed(load, tmp_path, recorded, advice):
     text = MOVE.partition("steps:")[0] + "steps: [{fault: fail, resource: <service>}]\n" + MOVE.splitlines()[-1]
-    load(text, f"{HEADER}Shop,test,move,9s\nShop,policy,RestartDelay of Web,{recorded}\n")
+    load(text, f"{HEADER},test,configuration,skip\nShop,test,move,9s\nShop,policy,RestartDelay of Web,{recorded}\n")
     (tmp_path / "cluster.yaml").write_text(CLUSTER.replace("Web: {", "Web: {RestartDelay: 9000, "), encoding="utf-8")
     result = run_once(f"{tmp_path}/move.yaml::shop")
     assert (result.passed, result.diagnosis.fixes) == (False, (f"change {advice}",) if advice else ())

@@ -20,7 +20,7 @@ FAILS = CRASH + "expect: {roles: {Shop: {node: N1}}}\n"
 HEADLINE = "Shop is on N2 after N1 crashed at 0 s, but should be on N1"
 MARK = "expected_failure: N1 has no spare\n"
 MANY_FAULTS = "may: [{fault: fail, resource: Till, at_most: 9}, {fault: fail, resource: Till, at_most: 8}]\n"
-ENDLESS = CRASH + "expect: {quorum: kept}\n" + MANY_FAULTS
+ENDLESS = CRASH + "expect: {quorum: kept}\naccept_warnings: [unchecked-outage]\n" + MANY_FAULTS
 REPORT_CHECK = "report --check --jobs 1 --format junit"
 ENVIRONMENT = {**os.environ, "PYTHONPATH": str(ROOT / "sim")}
 
@@ -47,7 +47,7 @@ def read_junit():
     junit_schema().assertValid(etree.fromstring(data))
     found = {}
     for case in ElementTree.fromstring(data).iter("testcase"):
-        found.setdefault(case.get("classname"), []).extend(child.tag for child in case)
+        found.setdefault(case.get("classname"), []).extend(child.tag for child in case if child.tag != "system-out")
     return found
 
 
@@ -65,7 +65,7 @@ expect: {roles: {<role>: {online: true, max_outage: 5min}}}
 
 def create_large_suite(monkeypatch):
     """VM4 starts too slowly and fails, and VM5 has another priority. The other machines are similar."""
-    monkeypatch.setattr("failsim.gate.scenario_tests._MAX_SEARCHED_ROLES", 1)
+    monkeypatch.setattr("failsim.routes.tests._MAX_SEARCHED_ROLES", 1)
     for module in "gate.suite", "report.folder":
         monkeypatch.setattr(f"failsim.{module}.MAX_SELF_CONTAINED", 2)
     groups = {

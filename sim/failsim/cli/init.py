@@ -8,7 +8,7 @@ from collections.abc import Callable, Iterable, Mapping, Sequence
 from contextlib import suppress
 from functools import partial
 from pathlib import Path
-from typing import TYPE_CHECKING
+from typing import TYPE_CHECKING, NamedTuple
 
 import click
 from msgspec.structs import replace
@@ -20,8 +20,8 @@ from failsim.files.folders import make_folder
 from failsim.files.outputs import NEW
 from failsim.files.path_patterns import to_relative
 from failsim.files.writer import Update, check_folder, write_files
-from failsim.gate.shared_options import USUAL_BUDGET
 from failsim.history.names import NodeNames
+from failsim.history.notes import summarize_names
 from failsim.inventory.model import ClusterError, strip_hklm
 from failsim.scenario.editor_schema import schema
 from failsim.scenario.loader import loads
@@ -32,12 +32,13 @@ from failsim.scenario.validation import validate_document
 from failsim.sql_server.instance import DEFAULT_INSTANCE
 from failsim.sql_server.template import FIRST_BUILDS, Holder
 from failsim.syntax.quoting import quote_path
-from failsim.syntax.sequences import group_by
+from failsim.syntax.sequences import distinct, group_by
 from failsim.syntax.yaml_document import SCENARIO_SUFFIXES, ScenarioError, to_yaml_node
 
 if TYPE_CHECKING:
     from failsim.gate.suite_lock import Drift
     from failsim.gate.suite_update import SuiteUpdate
+    from failsim.scenario.suite.rows import Row
 
 
 _VERSIONS = click.Choice(list(FIRST_BUILDS))
@@ -47,17 +48,19 @@ _TABLE = _SUITE_FOLDER / "roles.csv"
 _MAX_WEAKNESSES = 10
 _MAX_DIFFERENCES = 4
 _SCHEMA_FILE = Path("failsim.schema.json")
-_PYTEST_SETTINGS = f"""failsim_scenarios = scenarios
-failsim_strict = true
-failsim_check = true
-failsim_budget = {USUAL_BUDGET}
-"""
-_PYTEST_TOML_SETTINGS = f"""failsim_scenarios = ["scenarios"]
-failsim_strict = true
-failsim_check = true
-failsim_budget = "{USUAL_BUDGET}"
-"""
+_PYTEST_SETTING = "failsim_scenarios = scenarios"
+_PYTEST_TOML_SETTING = 'failsim_scenarios = ["scenarios"]'
 _PYTEST_FILES = ("pytest.toml", ".pytest.toml", "pytest.ini", ".pytest.ini", "pyproject.toml", "tox.ini", "setup.cfg")
+
+
+_Files = dict[Path, bytes]
+
+
+class _SuiteOptions(NamedTuple):
+    accept: bool
+    searches: bool
+    budget: int | None
+    verbose: bool
 
 
 def _parse_nodes(text: str) -> NodeNames:
@@ -117,9 +120,13 @@ class _WithScriptArguments(click.Command):
 @click.option("--site", metavar="NAME=NODE,NODE", multiple=True, help="A site and its nodes. Can be repeated.")
 @options.flag("--suite", help="Also write or complete scenarios/ and pytest.ini in the current folder.")
 @options.flag("--accept", help="With --suite: update the suite after an intended change to the cluster.")
-@options.flag("--check", help="With --suite: search each test for failures and limits, as CI does (slower).")
+@click.option(
+    "--check/--no-check",
+    default=None,
+    help="With --suite: check each test in every timing, as CI does (the default). --no-check is quicker.",
+)
 @options.flag("--verbose", "-v", help="With --suite: list every row that --accept would change.")
-@options.number("--budget", help=f"With --check: the --budget that CI gives each test (default: {USUAL_BUDGET}).")
+@options.number("--budget", help="With --suite: the --budget that CI gives each test, if it states one.")
 @click.option("--sql-server", type=_VERSIONS, metavar="VERSION", help="The SQL Server version, from 2005 to 2025.")
 @click.option("--instance", metavar="NAME", help="The SQL Server instance name (default: the default instance).")
 @click.option("--network-name", metavar="NAME", help="The virtual name that clients connect to.")
@@ -164,7 +171,7 @@ def init(
     site: tuple[str, ...],
     suite: bool,
     accept: bool,
-    check: bool,
+    check: bool | None,
     budget: int | None,
     verbose: bool,
     **names: str | None,
@@ -183,15 +190,14 @@ def init(
     describes = any((nodes, sql_server, checkpoint, no_checkpoints, site, stated.keys() - {"role", "resource"}))
     if script is None and any((on, call, env, harmless)):
         raise click.UsageError("--on, --call, --env and --harmless require --from")
-    if any((accept, check)) and not suite:
-        raise click.UsageError("--accept and --check require --suite")
-    if budget and not check:
-        raise click.UsageError("--budget requires --check")
-    budget = (budget or USUAL_BUDGET) if check else None
+    if (accept or budget or check is not None) and not suite:
+        raise click.UsageError("--accept, --budget, --check and --no-check require --suite")
+    options.reject_idle_budget({"budget": budget, "check": check})
+    how = _SuiteOptions(accept=accept, searches=check is not False, budget=budget, verbose=verbose)
     if suite and script is not None:
         raise click.UsageError("--from only guesses the cluster; correct its file, and then run 'failsim init --suite'")
     if suite and not describes and (accept or _cannot_be_new(file)):
-        _create_suite(file, None, names["resource"] or names["role"], accept=accept, budget=budget, verbose=verbose)
+        _create_suite(file, None, names["resource"] or names["role"], how)
         return
 
     _check_new(file, is_described=any((describes, script)))
@@ -218,23 +224,25 @@ def init(
     )
     text = starter_text(_complete(replace(starter, **stated)))
     if suite:
-        _create_suite(file, text, None, accept=accept, budget=budget, verbose=verbose)
+        _create_suite(file, text, None, how)
     else:
         create_cluster_file(file, text)
         _print_next_commands(file)
 
 
-def _create_suite(
-    file: str, text: str | None, name: str | None, *, accept: bool, budget: int | None, verbose: bool
-) -> None:
+def _create_suite(file: str, text: str | None, name: str | None, how: _SuiteOptions) -> None:
     """Write or update the suite and pytest's configuration. `text`: the cluster file, if it is not written yet."""
     from failsim.api import load_designs  # noqa: PLC0415 - the simulator is slow to import
     from failsim.gate import starter_suite, suite_update, suite_weaknesses  # noqa: PLC0415
     from failsim.gate.suite_lock import Drift  # noqa: PLC0415
+    from failsim.routes.tests import RunSettings  # noqa: PLC0415
     from failsim.scenario.loading.sharing import sharing, without_text  # noqa: PLC0415
+    from failsim.scenario.suite.dead_rows import require_rows  # noqa: PLC0415
     from failsim.scenario.suite.subjects import read_certain_plan  # noqa: PLC0415
     from failsim.scenario.suite.table import Table, read_table  # noqa: PLC0415
 
+    accept = how.accept
+    verbose = how.verbose
     with (
         exit_on(ScenarioError, ClusterError, ValueError, prefix="failsim: cannot write the suite: "),
         sharing(),
@@ -250,11 +258,13 @@ def _create_suite(
         drift = Drift(_SUITE_FOLDER, to_relative(file, Path()))
         originals = {path: _read_file(path) for path in (_TABLE, drift.file, *_SUITE_FOLDER.glob("*.y*ml"))}
         table = read_table(_TABLE, file) if _TABLE.exists() else Table(_TABLE.name)
+        if _TABLE.exists() and not accept:
+            require_rows(table, file)
         table.match_roles(plan.groups)
         earlier_rows = list(table)
         role = roles[0] if name else None
-        update = suite_update.SuiteUpdate(plan, table, role, accept=accept, budget=budget, renames=drift.renames)
-        new, replaced, count = _measure_tests(update, file)
+        update = suite_update.SuiteUpdate(plan, table, role, accept=accept, renames=drift.renames)
+        new, replaced, count = _measure_tests(update, file, how)
         applied, remaining = update.apply()
         is_first = not earlier_rows and not drift.problem  # an unreadable lock may be a file of the user's
         replaced |= drift.update(role, accept=accept or is_first, matches_table=not update.is_behind)
@@ -272,50 +282,53 @@ def _create_suite(
         click.echo(f"Not tested, because {_TABLE} skips them: {', '.join(skipped)}")
     found = suite_weaknesses.describe_weaknesses(update.weaknesses if verbose else update.new_weaknesses)
     _print_list("The tests found these weaknesses:", found, None if verbose else _MAX_WEAKNESSES)
+    _print_sampled(row for row in table if row.is_sampled and (verbose or row not in earlier_rows))
     if drift.file not in replaced and not drift.is_recorded:
         why = drift.problem or f"{drift.file} is not written, because the cluster differs from {_TABLE}"
         click.echo(f"{why}." if drift.is_newer else f"{why}; --accept writes it.")
     if earlier_rows:
-        _print_differences(file, drift, applied, remaining, accept=accept, budget=budget, verbose=verbose)
+        _print_differences(file, drift, applied, remaining, how)
     else:
         click.echo(f"{_TABLE} accepts the cluster as it is, and limits each outage to its simulated time plus 25%.")
-        click.echo(f"To run the {count:,} tests, and prove or sample each one, as in CI:")
-        click.echo(f"  failsim report {_SUITE_FOLDER} --check --strict --budget {budget or USUAL_BUDGET}")
+        click.echo(f"To run the {count:,} tests, here or in CI:")
+        click.echo(f"  failsim report {_SUITE_FOLDER}{'' if how.searches else ' --no-check'}")
     if accept or (earlier_rows and not remaining):
         with exit_on_interrupt("failsim: interrupted; the suite is saved"), sharing(), without_text():
-            failing = dict.fromkeys(update.list_failing(_SUITE_FOLDER))
+            settings = RunSettings(check=None if how.searches else False, budget=how.budget)
+            failing = dict.fromkeys(update.list_failing(_SUITE_FOLDER, settings))
         _print_list("The suite still fails (--accept never excuses an objective, a warning or your own test):", failing)
 
 
-def _print_differences(
-    file: str,
-    drift: Drift,
-    applied: list[str],
-    remaining: list[str],
-    *,
-    accept: bool,
-    budget: int | None,
-    verbose: bool,
-) -> None:
+def _print_sampled(rows: Iterable[Row]) -> None:
+    lines = []
+    for name, alike in group_by(rows, lambda row: row.test.name).items():
+        roles = summarize_names(distinct(row.role for row in alike if row.role))
+        lines.append(f"{name} ({roles})" if roles else name)
+    if lines:
+        click.echo(f"Only a sample of timings is tested, because a proof takes too long: {', '.join(lines)}")
+
+
+def _print_differences(file: str, drift: Drift, applied: list[str], remaining: list[str], how: _SuiteOptions) -> None:
     """Compare the cluster with an existing suite. `applied` and `remaining`: the results of `SuiteUpdate.apply`."""
     from failsim.routes.known_failures import format_accept_command  # noqa: PLC0415
 
-    most = None if verbose else _MAX_DIFFERENCES
+    most = None if how.verbose else _MAX_DIFFERENCES
     texts = drift.describe()
     pending = [text for change, text in texts.items() if change not in drift.taken]
     _print_list(f"Recorded in {_TABLE}:", applied)
-    _print_list("Accepted:", (text for text in texts.values() if accept and text not in pending), most)
+    _print_list("Accepted:", (text for text in texts.values() if how.accept and text not in pending), most)
     _print_list(f"The cluster differs from {_TABLE}:", remaining, most)
     _print_list("Changed since the suite was accepted:", pending, most)
     if remaining or pending:
         click.echo("If this is intended, run this command, with --role NAME for only one role:")
-        click.echo(f"  {format_accept_command(file, check=bool(budget), budget=budget)}")
+        click.echo(f"  {format_accept_command(file, how.budget)}{'' if how.searches else ' --no-check'}")
     elif not (applied or texts):
         click.echo(f"{_TABLE} matches the cluster{'' if drift.problem else '; there is nothing to accept'}.")
 
 
-def _measure_tests(update: SuiteUpdate, file: str) -> tuple[dict[Path, bytes], dict[Path, bytes], int]:
+def _measure_tests(update: SuiteUpdate, file: str, how: _SuiteOptions) -> tuple[_Files, _Files, int]:
     """Measure every test. Return the missing test files, the files to replace, and the number of tests."""
+    from failsim.driver.core.budget import DEFAULT_BUDGET  # noqa: PLC0415
     from failsim.report.console.progress import progress_bar  # noqa: PLC0415
 
     files, replaced = update.choose_files(_SUITE_FOLDER, to_relative(file, _SUITE_FOLDER))
@@ -331,6 +344,9 @@ def _measure_tests(update: SuiteUpdate, file: str) -> tuple[dict[Path, bytes], d
         for done, each in enumerate(tests):
             draw(done, len(tests))
             update.add_test(*each)
+    if how.searches:
+        with progress_bar("checks", logs=True) as draw:
+            update.verify(how.budget or DEFAULT_BUDGET, draw)
     return new, replaced, len(tests)
 
 
@@ -375,10 +391,10 @@ def _configure_pytest() -> dict[Path, bytes]:
         if b"failsim_scenarios" in (data := Path(name).read_bytes()):
             return {}
         if "pytest" in name or re.search(rb"\[(tool.)?pytest", data):
-            settings = _PYTEST_TOML_SETTINGS if name.endswith(".toml") else _PYTEST_SETTINGS
-            _print_list(f"{name} is unchanged. In its pytest section, set:", settings.splitlines())
+            setting = _PYTEST_TOML_SETTING if name.endswith(".toml") else _PYTEST_SETTING
+            _print_list(f"{name} is unchanged. In its pytest section, set:", [setting])
             return {}
-    return {Path("pytest.ini"): f"[pytest]\n{_PYTEST_SETTINGS}".encode()}
+    return {Path("pytest.ini"): f"[pytest]\n{_PYTEST_SETTING}\n".encode()}
 
 
 def _guess_cluster_text(

@@ -22,7 +22,6 @@ from failsim.cluster.profile import Profile
 from failsim.explore.runs.executors import DaskError
 from failsim.files import outputs
 from failsim.files.csv_text import to_csv
-from failsim.gate.shared_options import USUAL_BUDGET
 from failsim.gate.suite import Finished, report_error, report_missing, run_suite
 from failsim.gate.suite_changes import find_changes
 from failsim.json_types import without_empty
@@ -139,8 +138,8 @@ def report(
     has_out = context.get_parameter_source("folder") is not ParameterSource.DEFAULT
     advice = []
     if not is_interrupted and any(each.rendered.result.passed is None and not each.is_settled for each in results):
-        alternative = ", or give each test a smaller --budget" if chosen.budget else f", or add --budget {USUAL_BUDGET}"
-        advice.append(f"Some tests ran out of time. Raise --within{alternative if chosen.searches else ''}.")
+        alternative = ", or give each test a smaller --budget" if chosen.searches else ""
+        advice.append(f"Some tests ran out of time. Raise --within{alternative}.")
 
     with exit_on_interrupt(INTERRUPTED):
         outcomes = [each.outcome for each in results]
@@ -250,6 +249,7 @@ def compare(
     """Compare the writes, downtime and quorum of several runs.
 
     Compare several scenarios, or one scenario under several policies or profiles. Prints one line for each run.
+    Each run has one timing; use 'failsim run' for a verdict.
     To compare cluster designs, use 'failsim survive'.
 
     Exit code: 0 even if the runs differ or fail, 2 for invalid input.

@@ -10,11 +10,12 @@ from failsim.history.notes import (
     summarize_names,
 )
 from failsim.judge.failures.failure import Subject
-from failsim.judge.failures.stored_failures import name_failure
+from failsim.judge.failures.stored_failures import fails_anyway, name_failure
 from failsim.judge.outages import Outage
 from failsim.judge.outages.parts import describe_parts
 from failsim.log_text import blank_unprintable
 from failsim.report.entry_text import use_step_keys
+from failsim.report.expected_failure import MarkedResult
 from failsim.report.failure_text import explain_failures
 from failsim.report.headline import build_headline
 from failsim.report.last_line import mark_run
@@ -22,10 +23,10 @@ from failsim.report.result_summary import summarize_run
 from failsim.report.suite_result import Cost, Outcome
 from failsim.routes.known_failures import (
     can_accept,
-    fails_anyway,
     format_accept_command,
 )
 from failsim.routes.tests import ReportedRun, RunSettings
+from failsim.scenario.discovery import has_events
 from failsim.scenario.model import Scenario
 from failsim.syntax.quoting import quote_path
 from failsim.syntax.sequences import distinct
@@ -46,12 +47,17 @@ def build_outcome(scenario: Scenario, result: ReportedRun, settings: RunSettings
         is_improved=is_improved,
         is_other_timing=result.is_other_timing,
     )
+    if result.is_over_limit and marked.counted is not False and scenario.only_detects_changes:
+        accept = format_accept_command(cluster)
+        return replace(outcome, result=MarkedResult(None), is_over_limit=True, accept=accept)
+    if doubt := result.doubt_excuse():
+        return replace(outcome, result=MarkedResult(None), problem=doubt)
     if marked.is_expected_failure:
         return replace(outcome, warnings=(marked.note,) if settings.is_alone else ())
 
     summary = summarize_run(result)
-    is_idle = result.passed and not result.begin.expect.stated
-    remark = "The scenario has no expectations; add 'expect:'." if is_idle else marked.note
+    is_idle = result.passed and not (scenario.expect.stated or has_events(scenario))
+    remark = "The scenario has no steps or expectations, so it tests nothing." if is_idle else marked.note
     warnings = [line for line, note in summary.select_notes().items() if note.is_warning]
     if remark:
         warnings.append(f"{scenario.file}: {remark}")
@@ -61,11 +67,10 @@ def build_outcome(scenario: Scenario, result: ReportedRun, settings: RunSettings
         assumed=tuple(note.key for note in result.deciding),
     )
     if is_improved or can_accept(scenario, result.failure_lines):
-        outcome = replace(
-            outcome, accept=format_accept_command(cluster, check=bool(settings.check), budget=settings.budget)
-        )
+        outcome = replace(outcome, accept=format_accept_command(cluster, settings.budget))
     if marked.passed is not False:
-        return replace(outcome, problem="".join(map(use_step_keys, (*summary.unresolved, *summary.doubts)[:1])))
+        doubt = f"{summary.reason} {summary.next_step}".rstrip()
+        return replace(outcome, problem=next(map(use_step_keys, summary.unresolved), doubt))
     return replace(
         outcome,
         problem=build_headline(result, result.failure_lines).what.removesuffix("."),

@@ -167,15 +167,17 @@ def _run_test(test: _Test, forms: Collection[ReportFormat], settings: RunSetting
             doubt = result.doubt_excuse()
             if settings.unchecked and not has_failed:  # it is rendered after its proof
                 doubt = doubt or f"no unexpected failure in one timing, but {settings.unchecked}"
-            if doubt:
                 return report_missing(file, doubt, is_settled=is_settled)
+            outcome = build_outcome(scenario, result, settings)
+            if doubt:
+                return report_missing(file, doubt, is_settled=is_settled)._replace(outcome=outcome)
 
             # Only a pass or an expected failure is judged on its part, so any other result has its own timeline.
             example = test.example if result.is_part else ""
             rendered = render_run(
                 result, test.name, forms, is_linked=test.is_linked, example=example, has_index=test.has_index
             )
-            outcome, line = build_outcome(scenario, result, settings), rendered.result.describe(file)
+            line = rendered.result.describe(file)
             return Finished(rendered, outcome, line, _list_details(scenario, result, settings), is_settled=is_settled)
     except RunError as error:
         return report_error(file, str(error), 2)

@@ -9,10 +9,9 @@ from contextlib import suppress
 from copy import copy
 from pathlib import Path
 
-from failsim.driver.core.budget import use_budget
+from failsim.driver.core.budget import DEFAULT_BUDGET, use_budget
 from failsim.driver.run import RunError
 from failsim.explore.runs.deadline import is_out_of_time
-from failsim.gate.shared_options import USUAL_BUDGET
 from failsim.gate.suite_lock import LOCK_FILE, Change, Drift
 from failsim.history.notes import summarize_names
 from failsim.judge.wording import format_count, inflect
@@ -44,13 +43,14 @@ def find_changes(outcomes: Sequence[Outcome], settings: RunSettings | None) -> I
         with suppress(ScenarioError), sharing():  # the cluster file can have been edited since the tests began
             drift, failed = Drift(folder, cluster), list_failed(tests)
             changes = _explain(drift, failed, settings)
-            if not any(each.accept for each in failed):  # otherwise, that command does all of this
+            blocking = (each for each in tests if not each.result.counted)
+            if not any(each.accept for each in blocking):  # otherwise, that command does all of this
                 changes = changes._replace(advice=list(_advise(drift, cluster)))
         yield changes
 
 
 def _advise(drift: Drift, cluster: str) -> Iterator[tuple[str, str]]:
-    accept = format_accept_command(cluster, check=False, budget=None)
+    accept = format_accept_command(cluster)
     if drift.problem:
         yield (f"{drift.problem}.", "") if drift.is_newer else (f"{drift.problem}. To write it again:", accept)
     elif roles := drift.list_unguarded():
@@ -104,7 +104,7 @@ def _passes(test: Outcome, drift: Drift, changes: list[Change], settings: RunSet
         if not (expanded := expand_suite_file(source, document).get(name)):
             return True  # such as the test of a new role
         scenario = with_shared_runs(load_suite_test(source, name, expanded))
-        with use_budget(settings.budget or USUAL_BUDGET):
+        with use_budget(settings.budget or DEFAULT_BUDGET):
             result = judge_scenario(scenario, settings.run(scenario), settings._replace(check=test.is_other_timing))
     except ScenarioError, RunError:
         return None

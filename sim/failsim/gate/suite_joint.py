@@ -41,7 +41,8 @@ def join_tests(scenarios: Iterable[Scenario]) -> Iterator[JointTest]:
     candidates: dict[object, list[Scenario]] = {}
     for test in sorted(filter(_may_join, scenarios), key=lambda test: test.file):
         part = find_parts(test.cluster).get(test.suite_role)
-        candidates.setdefault((split_variant(test.file)[0], part, repr(_without_roles(test).steps)), []).append(test)
+        key = split_variant(test.file)[0], part, test.is_sampled, repr(_without_roles(test).steps)
+        candidates.setdefault(key, []).append(test)
 
     for tests in candidates.values():
         common = _without_roles(tests[0])

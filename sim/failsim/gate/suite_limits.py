@@ -1,7 +1,7 @@
 """Measures one test of a suite: the limits that its roles keep, their longest outages, and its failures.
 
 Every test gets a few runs: the default, the slowest, and the slowest with another owner or one other choice. A search
-follows only where it is likely to change a row (`_may_hide_worse`), or with `--check`.
+follows only where it is likely to change a row (`_may_hide_worse`), and is short. `suite_proofs` finds the rest.
 """
 
 import math
@@ -14,29 +14,25 @@ from msgspec.structs import replace
 
 from failsim.cluster.generation import MINUTE, SECOND
 from failsim.cluster.plan import ClusterPlan
-from failsim.cluster.profile import Window, longest
 from failsim.design.parts import describe_node
-from failsim.driver.core.budget import use_budget
 from failsim.driver.core.choices import QUORUM_SUBJECTS, ChoiceSource
 from failsim.driver.run import make_choice_source
-from failsim.explore.branch_limit import BranchLimit, within_budget
+from failsim.explore.branch_limit import BranchLimit
 from failsim.explore.checker.availability import search_availability
+from failsim.explore.checker.downtime import ONLY_LIMIT
 from failsim.explore.checker.roles.search import SearchByRoles
-from failsim.explore.checker.search import AT_MOST, INTERRUPTED
+from failsim.explore.checker.search import INTERRUPTED
 from failsim.explore.checker.strategy import CheckJob
 from failsim.explore.parts.influence import find_parts, find_parts_without_writers, keep_groups, queue_time
-from failsim.explore.reruns.sequence import FOR_FAILURES
 from failsim.explore.runs.rerun import RunResult, run_scenario
 from failsim.explore.samples import Samples
-from failsim.gate.shared_options import USUAL_BUDGET
 from failsim.gate.suite_parts import find_test_part, runs_agree
+from failsim.gate.suite_proofs import Verification
 from failsim.history.events import ResourceState
-from failsim.judge.failures.stored_failures import name_failure
+from failsim.judge.failures.stored_failures import fails_anyway, name_failure
 from failsim.judge.outages import Outage
 from failsim.judge.verdict import Verdict
-from failsim.routes.known_failures import fails_anyway
 from failsim.routes.runs import run_once
-from failsim.routes.tests import ReportedRun, RunSettings, judge_scenario, with_shared_runs
 from failsim.scenario.cases import with_owner
 from failsim.scenario.loading.expectations import expect
 from failsim.scenario.loading.node_references import list_other_owners, resolve_node_references
@@ -51,9 +47,6 @@ from failsim.syntax.sequences import distinct
 MARGIN = 1.25
 """A downtime limit is the longest simulated downtime times this, rounded up to whole seconds."""
 
-STRICT_CHECK = RunSettings(check=True, strict=True, reruns=FOR_FAILURES)
-"""The settings that find the failures of `report --check --strict`, without its notes."""
-
 LONG_OUTAGE = 15 * MINUTE  # three times as long as the fault in the test `retry`
 
 _MIN_MARGIN = 3 * SECOND  # for each outage, so that a small role can get another resource
@@ -61,13 +54,13 @@ _MAX_OWNERS = 16
 """Of more possible owners, an evenly spaced sample is measured. That can only make a limit stricter."""
 
 _SEARCH_SIZE = 200
-"""Without `--check`, a search stops when its branches times its resources reach this. Most searches end sooner."""
+"""A search stops when its branches times its resources reach this. Most searches end sooner."""
 
 _SAMPLE_EVENTS = 2_000
 """The runs with one other choice have about this many events in all."""
 
 _MAX_WRITERS = 16
-"""With more roles, each is measured without the others on its storage. `--check` adds them if CI proves the test."""
+"""With more roles, each is measured without the others on its storage."""
 
 _MAX_OPTIONS = 3  # of one choice, besides its last
 _SLOW_SAMPLES = 16
@@ -94,7 +87,7 @@ class Measurement(NamedTuple):
     """The result of measuring a test. A role that never recovers has no `limits`.
 
     `longest`: each role's longest outage, with its reason. `failures`: the lines with which `--strict` fails.
-    `timing_failures`: further lines, which only `--check` finds. `undecided`: why the test is inconclusive.
+    `timing_failures`: further lines, which only other timings have. `undecided`: why the test is inconclusive.
     `failed_run`: the first run that fails, which can have another timing or owner.
     `runs`: the runs with the stated owners.
     """
@@ -114,20 +107,20 @@ class Measurement(NamedTuple):
 
 
 class Measurer:
-    """Measures the tests of a suite, which must be expanded without limits. `budget`: that of `--check`, or None."""
+    """Measures the tests of a suite, which must be expanded without limits."""
 
-    def __init__(self, budget: int | None) -> None:
-        self._budget = budget
+    def __init__(self) -> None:
         self._alike: dict[Hashable, tuple[Test, Measurement] | None] = {}  # None: its part disagrees
 
-    def measure(self, test: Test, scenario: Scenario) -> Measurement:
-        """Of the tests that differ only in names, only the first needs the whole cluster."""
-        if not (part := find_test_part(scenario)) or not set(test.limited) <= set(part.names):
-            return self._measure(test, scenario, scenario)
+    def measure(self, test: Test, scenario: Scenario, found: Verification) -> Measurement:
+        """Of the tests that differ only in names, only the first needs the whole cluster. `found`: what CI adds."""
+        part = None if found.timings or found.warnings else find_test_part(scenario)
+        if not part or not set(test.limited) <= set(part.names):
+            return _measure(test, scenario, scenario, found)
 
         key = part.key, *map(part.names.index, test.limited)
         if key not in self._alike:
-            result = self._measure(test, scenario, scenario)
+            result = _measure(test, scenario, scenario, found)
             agrees = runs_agree(run_once(part.scenario), result.runs[0])
             self._alike[key] = (test, result._replace(runs=())) if agrees else None
             return result
@@ -140,93 +133,72 @@ class Measurer:
                     limits={names[role]: each for role, each in result.limits.items()},
                     longest={names[role]: each for role, each in result.longest.items()},
                 )
-            own = self._measure(test, scenario, part.scenario)
+            own = _measure(test, scenario, part.scenario, found)
             if not (own.undecided or own.timing_failures or result.timing_failures):
                 return own
-        return self._measure(test, scenario, scenario)
-
-    def _measure(self, test: Test, whole: Scenario, scenario: Scenario) -> Measurement:
-        """`scenario`: the whole test, or its own part."""
-        first = run_once(scenario)
-        result = first.as_strict()
-        found: list[str] = []
-        is_proven = False  # if so, CI's own search is small enough to repeat
-        if self._budget:
-            judged = judge_as_ci(scenario, self._budget)
-            found += judged.all_failure_lines
-            is_proven = judged.check is not None and judged.check.complete
-
-        # `--check` starts with the stated owners. The limits also cover the others, because roles move over the years.
-        timings: list[Verdict] = [first]
-        elsewhere: list[Verdict] = []
-        limits: dict[str, RoleLimits] = {}
-        part = _isolate(test, whole)  # even a test without an own part is measured on it
-        if test.limited and not _restarts_in_vain(first, test.limited):
-            stated, *others = _vary_owners(test, scenario, part)
-            timings += _sample(test, stated, part)
-            if len(test.limited) > 1 and first.failures:
-                # After a failed drain, for example, the courses differ more than a short search shows.
-                timings += _sample_as_ci(scenario)
-            elsewhere += (_run_slowest(each).verdict() for each in others)
-            if self._budget or _may_hide_worse(stated, timings + elsewhere):
-                timings += self._search(scenario if is_proven else stated, test.limited, timings)
-            delay = _find_delay(test, whole.cluster, part)
-            for name in test.limited:
-                covered = [each for each in timings + elsewhere if not fails_anyway(name, each.failure_lines)]
-                if any(each.availability.roles[name].serves_clients for each in covered):
-                    limits[name] = _compute_limits(name, covered, delay, _count_moves(test, part))
-        elif scenario.steps and not test.limited:
-            timings += _sample(test, scenario, part)
-            if any(each.failures for each in timings):  # another timing can fail differently, as for another node
-                timings += _sample_as_ci(scenario)
-
-        found += (line for each in timings for line in each.failure_lines)
-        known = set(map(name_failure, result.failure_lines))
-        outages = {
-            name: [outage for each in timings + elsewhere for outage in each.availability.roles[name].outages]
-            for name in test.limited
-        }
-        return Measurement(
-            limits,
-            {name: max(each, key=lambda outage: outage.length) for name, each in outages.items() if each},
-            result.failure_lines,
-            tuple(line for line in distinct(found) if name_failure(line) not in known),
-            () if result.failures else tuple(result.reasons),
-            next((each for each in timings + elsewhere if each.failures), None),
-            timings,
-        )
-
-    def _search(self, scenario: Scenario, roles: Sequence[str], known: list[Verdict]) -> list[Verdict]:
-        """Search as `--check` does for runs that fail, or exceed the limits so far, and raise those until they hold."""
-        # With a range of start times, the worst timing can be anywhere in CI's search.
-        budget = self._budget or (USUAL_BUDGET if _has_ranges(scenario.cluster) else None)
-        branches = AT_MOST if budget else _SEARCH_SIZE // len(scenario.cluster.resources)
-        spend = BranchLimit(branches, within_budget(None))
-        found: list[Verdict] = []
-        tried: dict[str, RoleLimits] = {}
-        while (limits := {name: _compute_limits(name, known + found) for name in roles}) != tried:
-            tried = limits
-            job = CheckJob(_with_limits(scenario, limits))
-            with use_budget(budget):  # CI has a whole budget for the last of these limits
-                search, stopped = search_availability(job, lambda search: search.explore(spend), kind=SearchByRoles)
-            if stopped == INTERRUPTED:
-                raise KeyboardInterrupt
-            # Repeat the runs without these limits, which leaves the test's own failures.
-            failing = (example for (kind, _), example in search.examples.items() if kind == "failure")
-            found += (CheckJob(scenario).run(example.taken).verdict() for example in failing)
-        return found + _sample_as_ci(scenario) if stopped and budget else found
+        return _measure(test, scenario, scenario, found)
 
 
-def _has_ranges(plan: ClusterPlan) -> bool:
-    return any(isinstance(plan.timer_of(name, "resource_online"), Window) for name in plan.resources)
+def _measure(test: Test, whole: Scenario, scenario: Scenario, found: Verification) -> Measurement:
+    """`scenario`: the whole test, or its own part."""
+    first = run_once(scenario)
+    result = first.as_strict()
+
+    # CI starts with the stated owners. The limits also cover the others, because roles move over the years.
+    timings: list[Verdict] = [first, *(CheckJob(scenario).run(each).verdict() for each in found.timings)]
+    elsewhere: list[Verdict] = []
+    limits: dict[str, RoleLimits] = {}
+    part = _isolate(test, whole)  # even a test without an own part is measured on it
+    if test.limited and not _restarts_in_vain(first, test.limited):
+        stated, *others = _vary_owners(test, scenario, part)
+        timings += _sample(test, stated, part)
+        if len(test.limited) > 1 and first.failures:
+            # After a failed drain, for example, the courses differ more than a short search shows.
+            timings += _sample_as_ci(scenario)
+        elsewhere += (_run_slowest(each).verdict() for each in others)
+        if _may_hide_worse(stated, timings + elsewhere):
+            timings += _search(stated, test.limited, timings)
+    elif scenario.steps and not test.limited:
+        timings += _sample(test, scenario, part)
+        if any(each.failures for each in timings):  # another timing can fail differently, as for another node
+            timings += _sample_as_ci(scenario)
+
+    runs = timings + elsewhere
+    delay = 0 if test.name.name in _ONLY_ONE_ROLE else queue_time(whole.cluster, part)
+    for name in test.limited:
+        covered = [each for each in runs if not fails_anyway(name, each.failure_lines)]
+        if any(each.availability.roles[name].serves_clients for each in covered):
+            limits[name] = _compute_limits(name, covered, delay, _count_moves(test, part))
+
+    lines = distinct((*(line for each in timings for line in each.failure_lines), *found.warnings))
+    known = set(map(name_failure, result.failure_lines))
+    outages = {name: [outage for each in runs for outage in each.outages[name]] for name in test.limited}
+    return Measurement(
+        limits,
+        {name: max(each, key=lambda outage: outage.length) for name, each in outages.items() if each},
+        result.failure_lines,
+        tuple(line for line in lines if name_failure(line) not in known),
+        () if result.failures else tuple(result.reasons),
+        next((each for each in runs if each.failures), None),
+        timings,
+    )
 
 
-def judge_as_ci(scenario: Scenario, budget: int | None) -> ReportedRun:
-    """Judge a test as `report --check --strict --budget` does. Without a budget, try only one timing."""
-    with use_budget(budget):
-        return judge_scenario(
-            with_shared_runs(scenario), STRICT_CHECK.run(scenario), STRICT_CHECK._replace(check=bool(budget))
-        )
+def _search(scenario: Scenario, roles: Sequence[str], known: list[Verdict]) -> list[Verdict]:
+    """Search briefly for runs that fail, or exceed the limits so far, and raise those until they hold."""
+    spend = BranchLimit(_SEARCH_SIZE // len(scenario.cluster.resources))
+    found: list[Verdict] = []
+    tried: dict[str, RoleLimits] = {}
+    while (limits := {name: _compute_limits(name, known + found) for name in roles}) != tried:
+        tried = limits
+        job = CheckJob(_with_limits(scenario, limits))
+        search, stopped = search_availability(job, lambda search: search.explore(spend), kind=SearchByRoles)
+        if stopped == INTERRUPTED:
+            raise KeyboardInterrupt
+        # Repeat the runs without these limits, which leaves the test's own failures.
+        failing = (example for (kind, _), example in search.examples.items() if kind in ("failure", ONLY_LIMIT))
+        found += (CheckJob(scenario).run(example.taken).verdict() for example in failing)
+    return found
 
 
 def _sample_as_ci(scenario: Scenario) -> list[Verdict]:
@@ -329,13 +301,6 @@ def _with_limits(scenario: Scenario, limits: dict[str, RoleLimits]) -> Scenario:
             max_outages=outages,
         )
     return replace(scenario, expect=replace(scenario.expect, roles=roles))
-
-
-def _find_delay(test: Test, whole: ClusterPlan, part: ClusterPlan) -> int:
-    """Return how much longer each outage can be than in the part."""
-    # Adding a witness is an improvement, although a failover then waits for it.
-    arbitration = 0 if part.quorum.has_witness else longest(part.timing["arbitration_wait"])
-    return 0 if test.name.name in _ONLY_ONE_ROLE else queue_time(whole, part) + arbitration
 
 
 def _count_moves(test: Test, part: ClusterPlan) -> int:

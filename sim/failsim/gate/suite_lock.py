@@ -25,6 +25,7 @@ from failsim.scenario.loader import of_document, resolve_document
 from failsim.scenario.loading.source import Source
 from failsim.scenario.model import Scenario
 from failsim.scenario.spelling import read_document
+from failsim.scenario.suite.dead_rows import LOCK_FILE
 from failsim.scenario.suite.rows import CLUSTER
 from failsim.scenario.suite.subjects import list_roles
 from failsim.scenario.suite.table import read_table
@@ -35,7 +36,6 @@ from failsim.syntax.yaml_writer import write
 
 __all__ = ["LOCK_FILE", "TABLE_FILE", "Change", "Drift"]
 
-LOCK_FILE = "cluster.lock"
 TABLE_FILE = "roles.csv"
 
 _FORMAT = 1

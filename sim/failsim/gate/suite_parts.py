@@ -127,6 +127,16 @@ def choose_examples(parts: Mapping[str, SharedPart]) -> dict[str, str]:
 def judge_test(
     scenario: Scenario, part: Shared | None, settings: RunSettings, limits: Limits, progress: Progress | None = None
 ) -> ReportedRun:
+    """Judge a test among others. The assumptions of a generated test are tried only if they can explain a failure."""
+    result = _judge(scenario, part, settings, limits, progress)
+    if scenario.only_detects_changes and not settings.is_alone and (result.expected_failure or not result.failures):
+        result.deciding = ()
+    return result
+
+
+def _judge(
+    scenario: Scenario, part: Shared | None, settings: RunSettings, limits: Limits, progress: Progress | None
+) -> ReportedRun:
     """Judge a test on its part if possible, and otherwise on the whole cluster."""
     has_other_run = any(each is not None for each in (settings.seed, settings.policy, settings.until))
     if isinstance(part, SharedPart) and not (has_other_run or settings.is_alone):
@@ -190,7 +200,7 @@ def _share_reruns(first: Run, run: Run, part: SharedPart) -> None:
     """Spare a run its reruns. A note on an assumed setting is text with names, so each test then finds its own."""
     if [event.at for event in first.history] != [event.at for event in run.history]:
         return
-    if not first.deciding:
+    if not (first.only_detects_changes or first.deciding):
         run.find_deciding = tuple
     names = dict(zip(part.alike.part.names, part.names, strict=True))
     ranges = {}

@@ -10,55 +10,81 @@ Invariant: a row that still fits is not changed. An objective changes only with 
            After all differences are applied, there are none, and only what `list_failing` yields fails.
 """
 
-from collections.abc import Iterable, Iterator, Mapping
-from copy import deepcopy
+from collections.abc import Callable, Collection, Hashable, Iterable, Iterator, Mapping
+from contextlib import closing
+from copy import copy, deepcopy
 from dataclasses import replace
+from functools import partial
 from pathlib import Path
+from typing import NamedTuple
 
 from failsim.cluster.generation import SECOND
 from failsim.cluster.plan import ClusterPlan
 from failsim.driver.run import RunError
 from failsim.explore.reruns.slow_end import list_own_limits
+from failsim.explore.runs.executors import run_tasks
 from failsim.files.scenario_files import list_yaml_files
 from failsim.files.text import collapse_spaces
 from failsim.gate.starter_suite import list_outdated, read_templates
-from failsim.gate.suite_limits import Measurement, Measurer, judge_as_ci
+from failsim.gate.suite_limits import Measurement, Measurer
+from failsim.gate.suite_proofs import Verification, verify_tests
 from failsim.gate.suite_renames import find_renames, rename_rows
 from failsim.gate.suite_weaknesses import Weakness, explain_failure, find_weaknesses
-from failsim.judge.failures.stored_failures import get_failure, name_failure
+from failsim.judge.failures.stored_failures import fails_anyway, name_failure
 from failsim.judge.wording import format_count
-from failsim.routes.known_failures import fails_anyway
+from failsim.routes.tests import RunSettings, judge_file
 from failsim.scenario.discovery import load_discovered
 from failsim.scenario.loader import expand_suite_file, load_suite_test
 from failsim.scenario.loading.source import Source
 from failsim.scenario.model import Scenario
 from failsim.scenario.spelling import read_document
 from failsim.scenario.suite.expansion import Test
-from failsim.scenario.suite.limits import Bound, LimitUse, TestRows, apply_bounds
+from failsim.scenario.suite.limits import Bound, LimitUse, TestRows
 from failsim.scenario.suite.records import Difference, list_differences
-from failsim.scenario.suite.rows import ALL_TESTS, CLUSTER, DEFAULT_LIMIT, LIMITS, SKIP, Kind, Row, TestName, fold
+from failsim.scenario.suite.rows import (
+    ALL_TESTS,
+    CLUSTER,
+    DEFAULT_LIMIT,
+    LIMITS,
+    SAMPLED,
+    SKIP,
+    Kind,
+    Row,
+    TestName,
+    fold,
+)
 from failsim.scenario.suite.subjects import list_roles
 from failsim.scenario.suite.table import Table
 from failsim.scenario.suite.template import FOR_EACH
 from failsim.scenario.times import format_time
 from failsim.stored.suites import limits_totals
 from failsim.syntax.sequences import distinct, group_by
-from failsim.syntax.yaml_document import ScenarioError, to_utf8
+from failsim.syntax.yaml_document import ScenarioError, YamlNode, to_utf8
 
 _LOOSE = 2
 """A time limit is loose if it is more than this many times the one that it would get now, and has no comment."""
 
-_SHORT_SEARCH = 10_000
-"""Without `--check`, the budget for a proof that an expected failure no longer occurs."""
-
+_UNVERIFIED = Verification()
 _SKIP_HINT = "remove this row to test the role"
+_SAMPLED_REASON = "only a sample of timings is tested, because a proof takes too long"
 _LIMITED = {Kind.TEST: "the total downtime", Kind.OUTAGE: "each outage", Kind.OUTAGES: "the number of outages"}
 
 
-class SuiteUpdate:
-    """Call `list_tests` for each of `choose_files`, `add_test` for each of those tests, and then `apply`.
+class _MeasuredTest(NamedTuple):
+    """`failures`: the names of those that were measured. `verified`: what CI has found so far."""
 
-    `role`: the only role to change. Without `accept`, rows are only added. `budget`: that of `--check`, or None.
+    path: Path
+    name: str
+    test: Test
+    failures: Collection[str]
+    weaknesses: list[Weakness]
+    verified: Verification
+
+
+class SuiteUpdate:
+    """Call `list_tests` for each of `choose_files`, `add_test` for each of those tests, `verify`, and then `apply`.
+
+    `role`: the only role to change. Without `accept`, rows are only added.
     `renames`: the new names of roles, as far as the lock shows them.
     `is_behind`, after `apply`: the table still lacks a changed setting, a higher limit or a failure.
     """
@@ -70,26 +96,25 @@ class SuiteUpdate:
         role: str | None,
         *,
         accept: bool,
-        budget: int | None,
         renames: Mapping[str, str] = {},
     ) -> None:
         self.is_behind = False
         self.notes: list[str] = []
-        self.weaknesses: list[Weakness] = []
+        self.weaknesses: list[Weakness] = []  # after `apply`
         self.new_weaknesses: list[Weakness] = []  # after `apply`: those of the tests whose rows have changed
         self._plan = plan
         self._stored = table
         self._role = role
         self._accept = accept
-        self._budget = budget
-        self._measurer = Measurer(budget)
+        self._measurer = Measurer()
+        self._documents: dict[Path, YamlNode] = {}
+        self._tests: dict[str, _MeasuredTest] = {}  # by `Scenario.file`
         self._differences: list[tuple[str, Difference]] = []  # each with the role that it is about
         self._converted: set[Row] = set()  # the limits that were totals
         self._objectives: set[Row] = set()  # the converted limits that the user has typed and commented
         self._live: set[Row] = set()  # the rows that some test applies
         self._needed: dict[Row, int] = {}  # the limit that a row would get now, for the worst of its tests
         self._exceeded: set[Row] = set()
-        self._measured: set[tuple[str, TestName]] = set()
         self._missing: dict[Row, bool] = {}  # the new rows without their limits, and whether each records a test
         self._acceptable: set[str] = set()  # the measured tests that rows can make pass
         self._untested: dict[tuple[str, TestName], Row] = {}
@@ -198,29 +223,82 @@ class SuiteUpdate:
     def list_tests(self, path: Path, data: bytes) -> dict[str, Test]:
         """Return the tests of one file that can run, by name. Raises ScenarioError."""
         source = Source(str(path), path.parent)
-        document = read_document(to_utf8(data, source.file), source.file)
+        self._documents[path] = document = read_document(to_utf8(data, source.file), source.file)
         tests = expand_suite_file(source, document, self._table, is_new=True) if FOR_EACH in document.keys else {}
         for test in tests.values():
             if test.needs:
                 self._untested[test.role, test.name] = Row(test.role, Kind.UNTESTED, test.item, f"needs {test.needs}")
         return {name: test for name, test in tests.items() if not test.is_lost}
 
-    def add_test(self, path: Path, name: str, test: Test) -> None:
+    def add_test(self, path: Path, name: str, test: Test, verified: Verification = _UNVERIFIED) -> None:
         """Measure a test, and compare it with its rows. Raises ScenarioError."""
         scenario = load_suite_test(Source(str(path), path.parent), name, test)
         is_record = not scenario.steps and "problems" in test.document.value
         if is_record and not test.name.detail:  # its losses are already among the differences
             return
         rows = self._select_rows(test.role, test.name)
-        result = self._measurer.measure(test, scenario) if is_record else self._measure(test, scenario, rows)
-        self.weaknesses += find_weaknesses(test, result)
-        self._measured.add((test.role, test.name))
+        if is_record:
+            result = self._measurer.measure(test, scenario, verified)
+        else:
+            result = self._measure(test, scenario, rows, verified)
         # A limit in the user's own file is an objective.
         if not (is_record or result.undecided or list_own_limits(scenario)):
             self._acceptable.add(scenario.file)
-        self._compare_failures(test, scenario, rows, result)
+        failures = self._compare_failures(test, scenario, rows, result)
+        weaknesses = list(find_weaknesses(test, result))
+        self._tests[scenario.file] = _MeasuredTest(path, name, test, failures, weaknesses, verified)
 
-    def _measure(self, test: Test, scenario: Scenario, rows: TestRows) -> Measurement:
+    def verify(self, budget: int, progress: Callable[[int, int], None]) -> None:
+        """Judge each test with its new rows, as CI will. Measure one that fails again, until its rows stay the same."""
+        judged: set[Hashable] = set()
+        paths = distinct(each.path for each in self._tests.values())
+        while paths:
+            table = self._preview()
+            tasks = []
+            total = 0
+            for path in paths:
+                tests = self._load_tests(path, table)
+                keys = {test.file: (test.file, test.sha256, test.known_failures) for test in tests}
+                if files := {file for file in keys.keys() & self._tests.keys() if keys[file] not in judged}:
+                    tasks.append(partial(verify_tests, tests, files, budget))
+                    total += len(files)
+                judged.update(keys.values())
+
+            found: dict[str, Verification] = {}
+            with closing(run_tasks(tasks)) as results:
+                for _, verified in results:
+                    found |= verified
+                    progress(len(found), total)
+            changed = [self._tests[file].path for file in list(self._tests) if self._learn(file, found.get(file))]
+            paths = distinct(changed)
+
+    def _preview(self) -> Table:
+        """Return the table with all differences so far."""
+        preview = copy(self)
+        preview._table = deepcopy(self._table)
+        preview._differences = []
+        preview.weaknesses = []
+        preview._compare_rows()
+        return preview._table
+
+    def _load_tests(self, path: Path, table: Table) -> list[Scenario]:
+        source = Source(str(path), path.parent)
+        tests = expand_suite_file(source, self._documents[path], table)
+        return [load_suite_test(source, name, test) for name, test in tests.items()]
+
+    def _learn(self, file: str, found: Verification | None) -> bool:
+        """Note what CI has found in a test. Return whether its rows may have to change."""
+        if found is None:
+            return False
+        path, name, test, _, _, earlier = self._tests[file]
+        verified = found._replace(timings=earlier.timings + found.timings, warnings=earlier.warnings + found.warnings)
+        self._tests[file] = self._tests[file]._replace(verified=verified)
+        if found.timings:
+            self.add_test(path, name, test, verified)
+        known = self._select_rows(test.role, test.name).known_failures
+        return bool(found.timings) or not (found.failures is None or found.failures.issuperset(known))
+
+    def _measure(self, test: Test, scenario: Scenario, rows: TestRows, verified: Verification) -> Measurement:
         """Note the limits that the test needs, and the stored ones that it exceeds."""
         limited = dict.fromkeys(test.limited)
         roles = self._roles if test.role == CLUSTER else dict.fromkeys((test.role, *limited))
@@ -246,8 +324,8 @@ class SuiteUpdate:
 
         # A typed limit applies even if the test's file has no placeholder for it.
         typed = (LimitUse(role, kind, "") for role, kind, _ in bounds if role not in limited)
-        result = self._measurer.measure(test._replace(uses=[*test.uses, *typed]), scenario)
-        self._find_exceeded(test, scenario, bounds, result)
+        result = self._measurer.measure(test._replace(uses=[*test.uses, *typed]), scenario, verified)
+        self._find_exceeded(test, bounds, result)
         if test.role == CLUSTER:
             self._find_left_out(test, rows, result)
         return result
@@ -260,9 +338,8 @@ class SuiteUpdate:
                 self._untested[name, test.name] = Row(name, Kind.UNTESTED, test.item, needs)
                 self._live -= {row for row in rows.select(name, *LIMITS) if (row.role, row.test) == (name, test.name)}
 
-    def _find_exceeded(self, test: Test, scenario: Scenario, bounds: Iterable[Bound], result: Measurement) -> None:
+    def _find_exceeded(self, test: Test, bounds: Iterable[Bound], result: Measurement) -> None:
         """A limit that has lost only some of its margin still fits."""
-        tight: list[Bound] = []
         for role, kind, row in bounds:
             if not (limits := result.limits.get(role)):
                 continue
@@ -271,20 +348,11 @@ class SuiteUpdate:
             is_typed = row.user_comment and row.limit not in (None, limits.total * SECOND)
             if is_typed and row in self._converted and role in test.limited:
                 self._objectives.add(row)
-            if row.limit is not None and row.limit < needed:
-                totals = (each.availability.roles[role].downtime for each in result.runs if kind is Kind.TEST)
-                if kind is Kind.OUTAGES or row.limit < max([result.longest[role].length, *totals]):
-                    self._exceeded.add(row)
-                else:
-                    tight.append(Bound(role, kind, row))
-        if tight:
-            source = Source(scenario.file, Path(scenario.file).parent)
-            limited = test._replace(document=apply_bounds(source, scenario.cluster, test.document, tight, ()))
-            lines = judge_as_ci(load_suite_test(source, "", limited), self._budget).all_failure_lines
-            failed = {(each.name, each.limit) for each in map(get_failure, lines)}
-            self._exceeded.update(row for role, _, row in tight if (role, row.limit) in failed)
+            is_lower = row.limit is not None and row.limit < needed
+            if is_lower and (kind is Kind.OUTAGES or (row.limit or 0) < _find_worst(role, kind, result)):
+                self._exceeded.add(row)
 
-    def _compare_failures(self, test: Test, scenario: Scenario, rows: TestRows, result: Measurement) -> None:
+    def _compare_failures(self, test: Test, scenario: Scenario, rows: TestRows, result: Measurement) -> Collection[str]:
         """A failure is expected unasked only with its role's first rows. Later, it can be the harm of a change."""
         found = {name_failure(line): line for line in (*result.timing_failures, *result.failures)}
         is_later = test.role in self._earlier_roles
@@ -293,18 +361,37 @@ class SuiteUpdate:
                 reason = explain_failure(line, result)
                 row = Row(test.role, Kind.FAILS, test.item, name).with_reason("" if reason == name else reason)
                 self._change(None, row, f"{test.item} fails ({name})", role=test.role, is_loss=is_later)
-                self._live.add(row)
+        return set(found)
 
-        possible = set(found)
-        if not possible.issuperset(rows.known_failures):  # only a proof shows that a failure is gone, never a sample
-            searched = judge_as_ci(scenario, self._budget or _SHORT_SEARCH)
-            is_complete = searched.check is not None and searched.check.complete
-            possible.update(map(name_failure, searched.all_failure_lines) if is_complete else rows.known_failures)
-        self._live.update(row for row in rows.select(test.role, Kind.FAILS) if row.value in possible)
+    def _list_needed_excuses(self) -> Iterator[Row]:
+        """Yield the expected failures that can still occur. Only a proof shows that one is gone, never a sample."""
+        for _, _, test, failures, _, verified in self._tests.values():
+            for row in self._select_rows(test.role, test.name).select(test.role, Kind.FAILS):
+                if verified.failures is None or row.value in failures or row.value in verified.failures:
+                    yield row
+
+    def _compare_samples(self) -> None:
+        """Record the tests whose proof takes too long. Like a failure, that must be accepted for a known role."""
+        needed: set[Row] = set()
+        for _, _, test, _, _, verified in self._tests.values():
+            rows = self._select_rows(test.role, test.name).sampled
+            if verified.is_sampled and test.is_generated and not rows:
+                rows = [Row(test.role, Kind.UNTESTED, test.item, SAMPLED).with_reason(_SAMPLED_REASON)]
+                text = f"{test.item} is only sampled, because a proof takes too long"
+                self._change(None, rows[0], text, role=test.role, is_loss=test.role in self._earlier_roles)
+            if verified.failures is None or verified.is_sampled:
+                needed.update(rows)
+        for row in self._table.select(Kind.UNTESTED):
+            if row.is_sampled and row not in needed and not self._is_skipped(row):
+                self._change(row, None, f"{row.item} is no longer sampled", role=row.role)
+
+    def _is_skipped(self, row: Row) -> bool:
+        return self._table.skips(row.role) or self._select_rows(row.role, row.test).is_skipped(row.role)
 
     def _drop(self, row: Row) -> None:
         """A test that has lost a prerequisite keeps one row, which says so for as long as that is true."""
-        if row.kind is Kind.FAILS and (row.role, row.test) in self._measured:
+        measured = ((each.test.role, each.test.name) for each in self._tests.values())
+        if row.kind is Kind.FAILS and (row.role, row.test) in measured:
             self._change(row, None, f"{row.item} no longer fails ({row.value})", role=row.role)
             return
         new = None if row.kind is Kind.FAILS else self._untested.get((row.role, row.test))
@@ -352,14 +439,19 @@ class SuiteUpdate:
                     text = f"{row.item} needs a limit above the default of {default.value}"
                 self._change(None, self._with_limit(row), text, role=row.role, is_loss=is_loss)
 
-    def apply(self) -> tuple[list[str], list[str]]:
-        """Change the stored table. Describe the accepted differences, and the remaining ones."""
-        skipped = set(self._table.list_skipped_roles())
+    def _compare_rows(self) -> None:
+        self._live = self._live.union(self._list_needed_excuses())
         for row in self._table.select(*LIMITS, Kind.FAILS, Kind.UNTESTED):
-            is_idle = row not in self._live and self._select_rows(row.role, row.test).is_skipped(row.role)
-            if not (row.is_skip or row.role in skipped or is_idle):
+            is_idle = self._table.skips(row.role) or (row not in self._live and self._is_skipped(row))
+            if not (row.is_skip or row.is_sampled or is_idle):
                 self._compare_row(row)
         self._add_missing()
+        self._compare_samples()
+
+    def apply(self) -> tuple[list[str], list[str]]:
+        """Change the stored table. Describe the accepted differences, and the remaining ones."""
+        self.weaknesses = [weakness for each in self._tests.values() for weakness in each.weaknesses]
+        self._compare_rows()
 
         accepted = []
         remaining = []
@@ -376,26 +468,34 @@ class SuiteUpdate:
                     removed.setdefault(old.role, []).append(",".join(old.cells[1:]))
             elif not is_addition:
                 remaining.append((role, text))
-                self.is_behind |= is_loss or old in self._exceeded or bool(old and old.is_record)
+                is_harm = is_loss and not (new and new.is_sampled)
+                self.is_behind |= is_harm or old in self._exceeded or bool(old and old.is_record)
         accepted += ((role, f"removed the rows {'; '.join(rows)}") for role, rows in removed.items())
         self.new_weaknesses = [
             each for each in self.weaknesses if not self._earlier_roles or (each.role, each.test.name) in changed
         ]
         return _describe(accepted), _describe(remaining)
 
-    def list_failing(self, folder: Path) -> Iterator[str]:
+    def list_failing(self, folder: Path, settings: RunSettings) -> Iterator[str]:
         """Yield a line for each failure that cannot be accepted, also in the user's own files. Save the suite first."""
         for path in list_yaml_files(folder):
             try:
                 for scenario in load_discovered(path):
                     if scenario.file not in self._acceptable or list_own_limits(scenario):
-                        result = judge_as_ci(scenario, self._budget)
+                        result = judge_file(scenario, settings)
                         if not result.expected_failure:
                             yield from (f"{scenario.file}: {reason}" for reason in result.reasons)
             except ScenarioError as error:  # such as an objective whose test is gone
                 yield str(error)
             except RunError as error:
                 yield f"{path}: {error}"
+
+
+def _find_worst(role: str, kind: Kind, result: Measurement) -> int:
+    """Return the role's longest outage or total, in the runs that its limits are for."""
+    runs = (each for each in result.runs if not fails_anyway(role, each.failure_lines))
+    totals = [each.availability.roles[role].downtime for each in runs if kind is Kind.TEST]
+    return max([result.longest[role].length, *totals])
 
 
 def _quote_notes(table: Table, row: Row) -> str:

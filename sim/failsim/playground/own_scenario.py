@@ -11,8 +11,9 @@ from typing import NamedTuple
 from failsim.cluster.generation import SECOND
 from failsim.driver.core.choices import QUORUM_SUBJECTS
 from failsim.explore.branch_limit import BranchLimit
+from failsim.explore.reruns.sequence import FOR_FAILURES
 from failsim.explore.runs.rerun import run_scenario
-from failsim.gate.suite_limits import STRICT_CHECK, add_margin, sample_slow_runs
+from failsim.gate.suite_limits import add_margin, sample_slow_runs
 from failsim.history.events import ResourceState
 from failsim.history.notes import ScenarioNote
 from failsim.json_types import JsonObject, without_empty
@@ -21,7 +22,7 @@ from failsim.playground.own_actions import TURN, OwnAction
 from failsim.report.picture.follower import Follower
 from failsim.report.picture.model import Picture
 from failsim.routes.runs import run_once
-from failsim.routes.tests import judge_scenario
+from failsim.routes.tests import RunSettings, judge_scenario
 from failsim.scenario.loader import loads
 from failsim.scenario.model import Scenario
 from failsim.scenario.times import format_time, parse_time
@@ -34,6 +35,7 @@ _MAX_MARGIN = 30  # seconds, so that the wait for the user's next action hides n
 _FEW_ROLES = 2
 """`check` must search the roles that steps name together, which takes too long for more than this."""
 
+_STRICT_CHECK = RunSettings(check=True, strict=True, reruns=FOR_FAILURES)
 _BRANCHES = 600  # a few seconds, because the user is waiting
 _ATTEMPTS = 4
 
@@ -100,7 +102,7 @@ def measure_test(
         test["expect"] = expect_at_end(courses)
         scenario = load_test(cluster, test)
         first = run_once(scenario)
-        result = judge_scenario(scenario, first, STRICT_CHECK, progress=BranchLimit(_BRANCHES))
+        result = judge_scenario(scenario, first, _STRICT_CHECK, progress=BranchLimit(_BRANCHES))
         if not result.run.failures:
             break
         courses.append(follow_run(result.run))

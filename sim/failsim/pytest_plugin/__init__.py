@@ -4,8 +4,8 @@ Collects: YAML files matched by the ini option `failsim_scenarios` (globs and fo
           outside `testpaths`; and files or folders on the command line, if the file is clearly a scenario. Folders are
           searched as by `failsim run`. An entry that matches nothing is an error, because nothing would be tested.
 Scripts:  those matched by `failsim_runbooks` or named on the command line, checked as `failsim runbook` checks them.
-Open:     a scenario with time ranges or optional faults runs once, and the summary counts these. `--failsim-check`
-          explores every schedule, and fails if one breaks an expectation or the search is incomplete.
+Timings:  each scenario is checked in every timing, as by `failsim report`. With `failsim_check = false`, it runs once.
+          The summary counts the tests that were proved, sampled or run once.
 Goldens:  a verdict saved under `failsim_verdicts` (`reports/verdicts`) must be reproduced, line by line.
           `--failsim-update` saves the verdicts of passing scenarios, to be reviewed as a diff.
 Off:      with a pytest or pluggy that is too old. That is an error only in a project that configures the plugin.

@@ -38,9 +38,7 @@ _SIMULATIONS = pytest.StashKey[UsedSimulations]()
 def pytest_configure(config: pytest.Config) -> None:
     """Register the markers and select the files."""
     config.addinivalue_line("markers", "failsim(profile, policy): a failsim scenario or script, run as a test")
-    config.addinivalue_line(
-        "markers", "failsim_open: a scenario with time ranges or optional faults; see --failsim-check"
-    )
+    config.addinivalue_line("markers", "failsim_open: a scenario with time ranges or optional faults")
     config.addinivalue_line("markers", "failsim_runbook: a script or command list, checked as a test")
     config.stash[SELECTION] = selection = Selection(config)
     selection.extend_search()
@@ -84,7 +82,7 @@ def pytest_terminal_summary(terminalreporter: pytest.TerminalReporter, config: p
     lines = list(summarize_notes(noted, verbose=verbose)) if verbose or not failed else []
     for report in xfailed:
         lines += [value for name, value in report.user_properties if name == EXPECTED]
-    lines += _describe_proofs([*passed, *xfailed])
+    lines += _describe_proofs([*passed, *xfailed], has_failed=bool(failed))
     # In a project without scenarios, all YAML files belong to other tools.
     if any(is_yaml(Path(report.fspath)) and "failsim" in report.keywords for report in (*passed, *failed)):
         lines += config.stash[SELECTION].describe_skipped()
@@ -132,7 +130,7 @@ def _show_suite(terminal: pytest.TerminalReporter, config: pytest.Config, report
             terminal.line(make_log_safe(line))
 
 
-def _describe_proofs(reports: list[pytest.TestReport]) -> list[str]:
+def _describe_proofs(reports: list[pytest.TestReport], *, has_failed: bool) -> list[str]:
     """Name the sampled tests, and count both kinds."""
     timings = {each.nodeid: str(value) for each in reports for name, value in each.user_properties if name == TIMINGS}
     if not timings:
@@ -140,7 +138,7 @@ def _describe_proofs(reports: list[pytest.TestReport]) -> list[str]:
     from failsim.report.expected_failure import SAMPLED, count_proofs  # noqa: PLC0415
 
     sampled = [f"{test}: only a sample of timings was tried" for test in sorted(timings) if timings[test] == SAMPLED]
-    return sampled + count_proofs([*timings.values()])
+    return sampled + count_proofs([*timings.values(), *([""] if has_failed else [])])
 
 
 # --- scenarios in tests -------------------------------------------------------------------------------------------

@@ -39,7 +39,8 @@ def render_results(last: Iterable[object], traceback: TracebackType | None) -> I
     for frame, _ in walk_tb(traceback):
         values += map(frame.f_globals.get, frame.f_code.co_names)
         values += frame.f_locals.values()
-    found = {id(each): each for value in (*values, *last) for each in _unpack(value) if type(each) in get_args(Result)}
+    candidates = (each for value in (*values, *last) for each in _unpack(value))
+    found = {id(each): each for each in candidates if issubclass(type(each), get_args(Result))}
     results = list(found.values())
     for result in [each for each in results if not each.passed][-MAX_RESULTS:] or results[-1:]:
         text = StringIO()

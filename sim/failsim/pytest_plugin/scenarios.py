@@ -25,8 +25,6 @@ if TYPE_CHECKING:
     from failsim.routes.tests import ReportedRun
     from failsim.scenario.model import Scenario
 
-"""The name under which an item reports that its scenario has other schedules."""
-
 UPDATED = "failsim golden verdict"
 """The name under which an item reports the golden verdict that it has written (also from a worker of xdist)."""
 
@@ -34,7 +32,7 @@ EXPECTED = "failsim expected failure"
 """The name under which an item reports the line for its expected failure."""
 
 TIMINGS = "failsim timings"
-"""The name under which an item with a budget reports whether it was proved or sampled."""
+"""The name under which an item reports whether it was proved, sampled or tried in one timing."""
 
 _LIMITS: pytest.StashKey[Limits] = pytest.StashKey()
 _LOADED = pytest.StashKey[dict[Any, Any]]()

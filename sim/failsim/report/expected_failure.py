@@ -73,7 +73,7 @@ def count_marks(results: Collection[MarkedResult]) -> list[str]:
     """Return the clauses that count the expected failures and the proofs, if there are any."""
     expected = sum(result.is_expected_failure for result in results)
     clauses = [format_count(expected, "expected failure")] if expected else []
-    return clauses + count_proofs([result.timings for result in results if result.counted])
+    return clauses + count_proofs([result.timings if result.counted else "" for result in results])
 
 
 def count_proofs(timings: Sequence[str]) -> list[str]:

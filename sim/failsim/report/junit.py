@@ -16,7 +16,7 @@ from failsim.judge.shown_failures import state_failure, word_failure
 from failsim.judge.verdict import Verdict
 from failsim.log_text import blank_unprintable
 from failsim.report.availability.run import report_availability
-from failsim.report.expected_failure import SAMPLED, count_proofs
+from failsim.report.expected_failure import ONE_TIMING, SAMPLED, count_proofs
 from failsim.report.failure_text import explain_failures
 from failsim.report.headline import build_headline
 from failsim.report.last_line import mark_run
@@ -27,6 +27,8 @@ HEADER = '<?xml version="1.0" encoding="UTF-8"?>'
 EVERY_STEP = "every step is run"
 IN_STEPS = "expectations in steps"
 NO_WARNINGS = "no warnings"
+
+_COVERAGE = {SAMPLED: "Sampled: only a sample of timings was tried.", ONE_TIMING: "Only one timing was tried."}
 
 
 def join_suites(suites: Sequence[ElementTree.Element]) -> bytes:
@@ -54,13 +56,17 @@ def make_unique(stem: str, taken: set[str]) -> str:
 
 
 def build_missing_suite(file: str, kind: str, message: str) -> ElementTree.Element:
-    """A test without a result is an error, because CI services treat a skipped test as passed."""
     file = sanitize_xml(file)
     suite = ElementTree.Element("testsuite", name=file, file=file, tests="1", failures="0", errors="1", skipped="0")
     case = ElementTree.SubElement(suite, "testcase", classname="", name=EVERY_STEP)
-    error = ElementTree.SubElement(case, "error", type=kind, message=sanitize_xml(message))
-    error.text = sanitize_xml(message)  # GitLab shows only the text
+    _add_error(case, kind, [message])
     return suite
+
+
+def _add_error(case: ElementTree.Element, kind: str, lines: Sequence[str]) -> None:
+    """A test without a result is an error, because CI services treat a skipped test as passed."""
+    error = ElementTree.SubElement(case, "error", type=kind, message=sanitize_xml(lines[0]))
+    error.text = sanitize_xml("\n".join(lines))  # GitLab shows only the text
 
 
 def serialize_suites(suites: Sequence[ElementTree.Element]) -> str:
@@ -80,7 +86,8 @@ def build_suite(verdict: Verdict) -> ElementTree.Element:
     """The class names are left to `join_suites`."""
     summary = summarize_run(verdict)
     result = mark_run(verdict)
-    cases = _cases(verdict, (*summary.unresolved, *summary.doubts))
+    cases = _cases(verdict, summary.unresolved if verdict.failures else ())
+    doubts = (*summary.unresolved, *summary.doubts) or verdict.reasons
     failed = sum(bool(failures) for failures in cases.values())
     skipped = failed if result.is_expected_failure else 0
     suite = ElementTree.Element(
@@ -89,7 +96,7 @@ def build_suite(verdict: Verdict) -> ElementTree.Element:
         file=sanitize_xml(verdict.file),
         tests=str(len(cases)),
         failures=str(failed - skipped),
-        errors="0",
+        errors=str(len(cases) if verdict.passed is None else 0),
         skipped=str(skipped),
     )
     begin = verdict.begin
@@ -111,8 +118,10 @@ def build_suite(verdict: Verdict) -> ElementTree.Element:
             else:
                 failure = ElementTree.SubElement(case, "failure", type="expectation", message=message)
             failure.text = sanitize_xml("\n".join((*explain_failures(verdict, failures), summary.next_step)).rstrip())
-        if verdict.timings == SAMPLED:  # GitLab and Azure show no output or property of a suite
-            ElementTree.SubElement(case, "system-out").text = "Sampled: only a sample of timings was tried."
+        elif verdict.passed is None:
+            _add_error(case, "inconclusive", doubts)
+        if coverage := _COVERAGE.get(verdict.timings):  # GitLab and Azure show no output or property of a suite
+            ElementTree.SubElement(case, "system-out").text = coverage
     output = (
         *filter(None, [result.note, verdict.timings and f"Timings: {verdict.timings}"]),
         *summary.list_notes(verbose=True),

@@ -85,6 +85,7 @@ class Outcome(Frozen):
     `problem`: its first failure, or why it is inconclusive. `assumed`: the assumed settings that decide its result.
     `accept`: the command that would make it pass. `is_improved`: its table expects a failure, but no timing has one.
     `cluster`: its name. `suite_cluster`: the file, if the test has a table. `is_record`: it only compares records.
+    `is_over_limit`: it is inconclusive only because its proof takes too long, which `accept` would record.
     """
 
     file: str
@@ -100,6 +101,7 @@ class Outcome(Frozen):
     is_record: bool = False
     is_improved: bool = False
     is_other_timing: bool = False
+    is_over_limit: bool = False
 
     @property
     def severity(self) -> float:
@@ -143,7 +145,8 @@ def build_block(
     failed = list_failed(outcomes)
     results = [each.result for each in outcomes]
     is_explained = bool(failed) and sum(each.explained for each in changes) == len(failed)
-    undecided = (f"{each.file}: {each.problem}" for each in outcomes if each.result.passed is None and outcomes[1:])
+    unexplained = [each for each in outcomes if each.result.passed is None and not each.is_over_limit]
+    undecided = (f"{each.file}: {each.problem}" for each in unexplained if outcomes[1:])
     sections = (
         *(section for each in changes for section in _describe_changes(each, len(failed))),
         *_describe_failures(failed, is_explained=is_explained),
@@ -244,12 +247,20 @@ def _describe_failures(failed: Sequence[Outcome], *, is_explained: bool) -> Iter
         yield _list("Causes:", (f"In {format_count(count, 'test')}: {cause}" for cause, count in causes.most_common()))
 
 
+def _name_files(tests: Iterable[Outcome]) -> str:
+    return summarize_names(distinct(PureWindowsPath(split_variant(each.file)[0]).name for each in tests))
+
+
 def _advise(outcomes: Collection[Outcome], failed: Collection[Outcome]) -> Iterator[tuple[str, str]]:
     if assumed := [each.assumed for each in outcomes if each.assumed]:
         names = summarize_names(distinct(name for each in assumed for name in each))
         yield f"The result of {format_count(len(assumed), 'test')} depends on an assumed setting: {names}.", ""
-    if sampled := [each.file for each in outcomes if each.result.timings == SAMPLED]:
-        yield f"Sampled, because a proof needs a larger --budget: {summarize_names(sampled)}.", ""
+    if sampled := [each for each in outcomes if each.result.timings == SAMPLED and each.result.counted]:
+        yield f"Sampled, because a proof takes too long: {_name_files(sampled)}.", ""
+    if unproved := [each for each in outcomes if each.is_over_limit]:
+        yield f"A proof exceeds the limit of work in {_name_files(unproved)}. With --check, there is no limit.", ""
+        if not any(each.accept for each in failed):  # otherwise, that command does this too
+            yield "To accept a sample of timings:", unproved[0].accept
     for command in distinct(each.accept for each in failed if each.accept):
         yield "If this is intended:", command
     improved = [each for each in outcomes if each.is_improved]

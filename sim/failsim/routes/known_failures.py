@@ -2,9 +2,10 @@
 
 from collections.abc import Collection, Sequence
 
+from failsim.driver.core.budget import DEFAULT_BUDGET
 from failsim.judge.failures.failure import FailureLine, Subject
 from failsim.judge.failures.failure_wording import Wanted
-from failsim.judge.failures.stored_failures import get_failure, name_failure
+from failsim.judge.failures.stored_failures import fails_anyway, get_failure, name_failure
 from failsim.scenario.model import Scenario
 from failsim.syntax.quoting import quote_path
 
@@ -26,16 +27,16 @@ def list_unexpected(scenario: Scenario, failures: Collection[str]) -> list[str]:
     ]
 
 
+def list_consequences(scenario: Scenario, failures: Collection[str]) -> list[str]:
+    """Return the failures that the table does not list, but that another of them may excuse."""
+    return [line for line in failures if scenario.known_failures and name_failure(line) not in scenario.known_failures]
+
+
 def doubt_excuse(scenario: Scenario, unfinished: Sequence[str]) -> str:
     """Return why an excused test is inconclusive, if it is: an unchecked timing may have a failure without a row."""
     if scenario.expected_failure or not unfinished:
         return ""
     return f"only expected failures were found, but {unfinished[0]}"
-
-
-def fails_anyway(role: str, failures: Collection[str]) -> bool:
-    """Whether the role fails for another reason than its outage limits, which then say nothing more."""
-    return f"{Subject.ROLES}: {role}" in map(name_failure, failures)
 
 
 def _follows_from(known: Collection[str], scenario: Scenario, line: str) -> bool:
@@ -47,11 +48,9 @@ def _follows_from(known: Collection[str], scenario: Scenario, line: str) -> bool
     return False
 
 
-def format_accept_command(cluster: str = "", *, check: bool, budget: int | None) -> str:
-    """Return the command that updates a suite. With the same budget, it tries the same timings as the user's own."""
-    options = " --check" if check else ""
-    if check and budget:
-        options += f" --budget {budget}"
+def format_accept_command(cluster: str = "", budget: int | None = None) -> str:
+    """Return the command that updates a suite. It needs a larger `budget` to try the same timings as the user's own."""
+    options = f" --budget {budget}" if budget and budget > DEFAULT_BUDGET else ""
     return f"failsim init {quote_path(cluster or 'CLUSTER_FILE')} --suite --accept{options}"
 
 
@@ -60,13 +59,11 @@ def can_accept(scenario: Scenario, failures: Collection[str]) -> bool:
     return bool(is_open) and not any(_misses_objective(scenario, line) for line in failures)
 
 
-def suggest_accepting(
-    scenario: Scenario, failures: Collection[str], *, check: bool = False, budget: int | None = None
-) -> str:
+def suggest_accepting(scenario: Scenario, failures: Collection[str], budget: int | None = None) -> str:
     """Return how to accept the failures of a test that has a table; empty if that cannot help."""
     if not can_accept(scenario, failures):
         return ""
-    command = format_accept_command(scenario.origin.suite_cluster, check=check, budget=budget)
+    command = format_accept_command(scenario.origin.suite_cluster, budget)
     return f"If the cluster was changed on purpose, update the suite: {command}"
 
 

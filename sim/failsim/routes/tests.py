@@ -3,11 +3,12 @@
 from collections.abc import Mapping
 from contextlib import AbstractContextManager, nullcontext
 from functools import cached_property
+from itertools import chain
 from typing import NamedTuple, Self
 
 from msgspec.structs import replace
 
-from failsim.driver.core.budget import DEFAULT_BUDGET, use_budget
+from failsim.driver.core.budget import DEFAULT_BUDGET, LIMIT_REACHED, skip_search, use_budget
 from failsim.explore.checker.search import AT_MOST, Progress
 from failsim.explore.reruns.list_order import LIST_ORDER
 from failsim.explore.reruns.sequence import FOR_TEST, Reruns
@@ -32,6 +33,7 @@ from failsim.results import Check, Run
 from failsim.routes.known_failures import (
     doubt_excuse,
     find_excuse,
+    list_consequences,
     list_unexpected,
     suggest_accepting,
 )
@@ -84,9 +86,12 @@ class RunSettings(NamedTuple):
         first = run_once(scenario, choices=self.choices, policy=self.policy, naive=self.naive, **options)
         return first.held_to(Standard.FINDINGS)
 
-    def limit_search(self) -> AbstractContextManager[object]:
+    def limit_search(self, scenario: Scenario) -> AbstractContextManager[object]:
         """Return the block for a test's search. A stated budget also covers the reruns, so the caller applies that."""
-        return use_budget(DEFAULT_BUDGET, is_stated=False) if self.check is None and not self.budget else nullcontext()
+        is_default = self.check is None and not self.budget
+        if scenario.is_sampled and (is_default or self.budget == DEFAULT_BUDGET):
+            return skip_search()
+        return use_budget(DEFAULT_BUDGET, is_stated=False) if is_default else nullcontext()
 
 
 class ReportedRun(Run):
@@ -94,7 +99,6 @@ class ReportedRun(Run):
 
     is_part = False
     has_overrides = False  # --policy or --until
-    is_unlimited = False  # --check
     budget: int | None = None
 
     def __init__(self, run: Run, scenario: Scenario, check: Check | None = None, unchecked: str = "") -> None:
@@ -184,6 +188,11 @@ class ReportedRun(Run):
         roles = summarize_names(list(self.begin.groups)) if self.begin.groups else "the nodes"
         return f"{shared} This report shows only {roles}, because no other role can affect this test."
 
+    @property
+    def is_over_limit(self) -> bool:
+        """Whether the default limit of work has stopped its search."""
+        return self.check is not None and any(LIMIT_REACHED in reason for reason in self.check.unfinished)
+
     def doubt_excuse(self) -> str:
         """Return why its expected failure does not count as a pass; empty if it does, or if it has none."""
         unfinished: tuple[str, ...] = ()
@@ -194,7 +203,7 @@ class ReportedRun(Run):
         return doubt_excuse(self._scenario, unfinished) if self.expected_failure else ""
 
     def suggest_accepting(self) -> str:
-        return suggest_accepting(self._scenario, self.failure_lines, check=self.is_unlimited, budget=self.budget)
+        return suggest_accepting(self._scenario, self.failure_lines, self.budget)
 
     def describe_timings(self) -> str:
         if self._unchecked:
@@ -211,7 +220,7 @@ class ReportedRun(Run):
             return f"{shown}; a sample of others was tried. {self.check.picture.window}"
         extent = f"the check is incomplete: {self.check.left[0]}" if self.check.left else "all were checked"
         if self.check.sampled:
-            extent = "a sample of others was tried, because a proof needs a larger --budget"
+            extent = "a sample of others was tried, because a proof takes too long"
         # The failures of the run that is shown do not say when they occur.
         lines = (line for line in self.check.unmet_lines if state_timings(line))
         located = (f" {begin_sentence(state_failure(line, self.run))}." for line in lines)
@@ -229,7 +238,7 @@ def _merge_warnings(checked: ScenarioNotes, own: ScenarioNotes) -> ScenarioNotes
 
 
 def check_test(scenario: Scenario, settings: RunSettings, limits: Limits | None, progress: Progress | None) -> Check:
-    with settings.limit_search():
+    with settings.limit_search(scenario):
         checked = check_cases(
             scenario,
             settings.reruns,
@@ -276,11 +285,10 @@ def judge_scenario(
     reported = ReportedRun(shown, scenario, checked, settings.unchecked)
     reported.standard = Standard.choose(strict=settings.strict)
     reported.is_other_timing = shown is not run and bool(shown.failures)
-    reported.is_unlimited = bool(settings.check)
     reported.budget = settings.budget
     reported.has_overrides = settings.policy is not None or settings.until is not None
     # The run that is shown may lack a failure of another timing, but that must not excuse the first run.
-    if is_excused:
+    if is_excused and not list_unexpected(scenario, shown.failure_lines):
         reported.expected_failure = find_excuse(scenario, reported.all_failure_lines)
     if not is_covered:
         reported.timings = ONE_TIMING
@@ -295,5 +303,12 @@ def _find_other_failure(scenario: Scenario, run: Run, checked: Check) -> str | N
     for warning, line in zip(checked.failing_warnings, checked.warning_lines, strict=True):
         if warning.code in checked.warning_examples:
             examples[line] = checked.warning_examples[warning.code]
-    unexpected = (examples[line].replay for line in list_unexpected(scenario, examples))
+
+    def is_excused_in_its_run(line: str) -> bool:
+        shown = replay_run(decode_token(examples[line].replay, scenario), scenario)
+        return not list_unexpected(scenario, shown.failure_lines)
+
+    # A known failure excuses a missed limit only in a run that has both.
+    doubtful = (line for line in list_consequences(scenario, examples) if not is_excused_in_its_run(line))
+    unexpected = (examples[line].replay for line in chain(list_unexpected(scenario, examples), doubtful))
     return next(unexpected, None if run.failures else checked.counterexample)

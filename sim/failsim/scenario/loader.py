@@ -148,7 +148,7 @@ def load_suite_test(source: Source, name: str, test: Test) -> Scenario:
         scenario = replace(scenario, text="")
     file = scenario.file and f"{scenario.file}{SEPARATOR}{name}"
     remarks = (*source.remarks, *scenario.remarks)
-    scenario = scenario.as_regression_test() if test.has_generated_limits else scenario
+    scenario = scenario.as_regression_test() if test.is_generated else scenario
     limits = replace(scenario.limits, objectives=test.objectives, outage_objectives=test.outage_objectives)
     return replace(
         scenario,
@@ -161,6 +161,8 @@ def load_suite_test(source: Source, name: str, test: Test) -> Scenario:
         suite_role=test.role,
         known_failures=test.known_failures,
         recorded_policies=test.policies,
+        is_generated=test.is_generated,
+        is_sampled=test.is_sampled and test.only_detects_changes,
     )
 
 

@@ -447,6 +447,9 @@ class Scenario(Frozen, kw_only=True, dict=True):
     # If there is such a node, `registry` with every instance on every node. Only `stored.tokens` reads it.
     former_registry: dict[str, KeyTree] = {}
 
+    is_generated: bool = False  # it is a suite's test, and all its limits are in the table
+    is_sampled: bool = False  # that table accepts a sample of timings, because a proof takes too long
+
     @property
     def has_regression_limits(self) -> bool:
         """Whether `max_downtime`, `max_outage` and `within` only compare the model with itself."""
@@ -455,8 +458,7 @@ class Scenario(Frozen, kw_only=True, dict=True):
     @property
     def only_detects_changes(self) -> bool:
         """Whether it only compares the model with itself, as a generated test without an objective does."""
-        is_generated = self.limits.is_regression or (self.is_in_suite and bool(self.recorded_policies))
-        return is_generated and not (self.limits.objectives or self.limits.outage_objectives)
+        return self.is_generated and not (self.limits.objectives or self.limits.outage_objectives)
 
     def as_regression_test(self) -> Scenario:
         """Return the scenario with its limits marked as regression limits, unless it states their kind."""

@@ -95,7 +95,7 @@ _TABLE = """
         remarks assumed_checkpoints inferred assumed_values unknown_checkpoints init_command suppressions case
         open_keys variant origin recorded applications failure_rates operator problems written_files backup_keys
         shadow_data generated expected_failure has_longest_times is_in_suite suite_role known_failures
-        recorded_policies tolerate limits check_timings own_assumed_values former_registry
+        recorded_policies tolerate limits check_timings own_assumed_values former_registry is_generated is_sampled
     Script: shell text node name pace files code_page + inputs owner_of resource has_read is_typed on_any_member
     Search: text keys names data types exact case
     SetClusterProperties: values

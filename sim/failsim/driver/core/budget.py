@@ -54,6 +54,14 @@ def use_budget(total: int | None, *, is_stated: bool = True) -> Iterator[Budget 
         _BUDGET.reset(token)
 
 
+@contextmanager
+def skip_search() -> Iterator[None]:
+    """Give the block only what a search leaves of the default budget, so that a sample of timings replaces it."""
+    with use_budget(DEFAULT_BUDGET):
+        spend(int(DEFAULT_BUDGET * SEARCH_SHARE))
+        yield
+
+
 def has_budget() -> bool:
     return _BUDGET.get() is not None
 

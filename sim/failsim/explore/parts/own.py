@@ -31,7 +31,7 @@ RESTORE = "checkpoint_restore"
 _KNOWN_FIELDS = """
     title cluster about registry steps until expect file sha256 generation text code_page remarks assumed_values
     open_keys variant origin operator problems generated expected_failure has_longest_times is_in_suite suite_role
-    known_failures recorded_policies limits check_timings own_assumed_values former_registry
+    known_failures recorded_policies limits check_timings own_assumed_values former_registry is_generated is_sampled
     writes resources events changes roles quorum nodes role_states in_steps whole_roles implied responds_in
 """.split()  # noqa: SIM905 - a table
 """Any other field of a scenario, its expectations or its operator must have its default."""

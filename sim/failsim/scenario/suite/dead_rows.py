@@ -1,20 +1,26 @@
 """Finds the rows of a suite's table that no test applies.
 
-Invariant: a dead limit fails a test, so that the table still loads. A dead objective is an error.
+Invariant: a dead limit fails a test, so that the table still loads. A dead objective is an error, and so
+           is the loss of all records or of their test.
            An idle row, which loses no protection, only gets a note.
 """
 
 from collections.abc import Collection, Iterator
+from itertools import chain
 from pathlib import Path
 
 from failsim.cluster.plan import ClusterPlan
 from failsim.files.scenario_files import read_keys
-from failsim.scenario.suite.rows import ALL_TESTS, CLUSTER, LIMITS, Kind, Row, fold
+from failsim.scenario.suite.rows import ALL_TESTS, CLUSTER, DEFAULT_LIMIT, LIMITS, Kind, Row, fold
 from failsim.scenario.suite.subjects import list_roles
 from failsim.scenario.suite.table import Table
+from failsim.syntax.quoting import quote_path
 from failsim.syntax.yaml_document import did_you_mean, quoted
 
 TABLE = "table"
+LOCK_FILE = "cluster.lock"
+
+_RECORD_TEST = "configuration"
 
 
 def describe_dead_row(table: Table, row: Row, reason: str) -> str:
@@ -53,6 +59,25 @@ def list_idle_rows(folder: Path | None, table: Table, plan: ClusterPlan) -> Iter
             yield describe_dead_row(table, row, f"the cluster has no role {row.role}")
 
 
+def require_rows(table: Table, cluster: str) -> None:
+    """Reject a table that has lost all its rows. `cluster`: its file, for the advice. Raises ScenarioError."""
+    if not any(table) and (table.folder / LOCK_FILE).is_file():
+        problem = f"the table has no rows, although {LOCK_FILE} shows an accepted suite"
+        fix = f"restore it, or accept the cluster as it is: failsim init {quote_path(cluster)} --suite --accept"
+        raise table.fail(DEFAULT_LIMIT, f"{problem}; {fix}")
+
+
+def require_record_test(folder: Path | None, table: Table, cluster: str) -> None:
+    """Reject a table whose records no test compares with the cluster. Raises ScenarioError."""
+    record = next((row for row in table if row.is_record), None)
+    is_skipped = any(row.is_skip and fold(row.item) == _RECORD_TEST for row in table.list_rows(CLUSTER))
+    paths = _index_files(table.folder) | _index_files(folder)
+    candidates = chain(filter(None, [paths.get(_RECORD_TEST)]), paths.values())  # it may have been renamed
+    if record and not is_skipped and not any(b"<losses>" in _read_ascii(path) for path in candidates):
+        fix = f"to restore {_RECORD_TEST}.yaml, run: failsim init {quote_path(cluster)} --suite"
+        raise table.fail(record, f"no test compares the recorded settings with the cluster; {fix}")
+
+
 def check_objectives(folder: Path | None, table: Table, stem: str, roles: list[str], applied: Collection[Row]) -> None:
     """Reject an objective that the file `stem` should have applied, or that no file reads. Raises ScenarioError."""
     objectives = table.select(Kind.OBJECTIVE)
@@ -76,15 +101,21 @@ def check_objectives(folder: Path | None, table: Table, stem: str, roles: list[s
         # Accepting the loss of a test must not relax an objective for all roles or all tests.
         for lost in table.select(Kind.UNTESTED):
             is_covered = (row.role == lost.role or CLUSTER in (row.role, lost.role)) and row.covers(lost.test)
-            if is_covered and fold(lost.test.name) == fold(stem) and _takes_objectives(paths.get(fold(stem))):
+            is_lost = fold(lost.test.name) == fold(stem) and not lost.is_sampled
+            if is_covered and is_lost and _takes_objectives(paths.get(fold(stem))):
                 problem = f"this objective is no longer checked by '{lost.item}', which {lost.value}"
                 remedy = f"undo that change and run --accept again, or remove line {lost.line} to accept it"
                 raise table.fail(row, f"{problem}; {remedy}")
 
 
 def _takes_objectives(path: Path | None) -> bool:
-    """Only a test with `<limit>` or `<outage-limit>` checks an objective. The null bytes are those of UTF-16."""
-    return path is None or b"limit>" in path.read_bytes().replace(b"\0", b"").lower()
+    """Only a test with `<limit>` or `<outage-limit>` checks an objective."""
+    return path is None or b"limit>" in _read_ascii(path)
+
+
+def _read_ascii(path: Path) -> bytes:
+    """Return a file in lowercase, without the null bytes of UTF-16."""
+    return path.read_bytes().replace(b"\0", b"").lower()
 
 
 def _index_files(folder: Path | None) -> dict[str, Path]:

@@ -54,7 +54,8 @@ class Test(NamedTuple):
     bounds: Sequence[Bound] = ()
     known_failures: tuple[str, ...] = ()
     policies: dict[str, dict[str, str]] = {}
-    has_generated_limits: bool = False
+    is_generated: bool = False
+    is_sampled: bool = False
     is_lost: bool = False
     suite_cluster: str = ""
     needs: str = ""
@@ -63,6 +64,10 @@ class Test(NamedTuple):
     def limited(self) -> tuple[str, ...]:
         """The roles whose limits it uses."""
         return distinct(use.role for use in self.uses)
+
+    @property
+    def only_detects_changes(self) -> bool:
+        return self.is_generated and not (self.objectives or self.outage_objectives)
 
     @property
     def objectives(self) -> dict[str, int]:
@@ -159,7 +164,8 @@ class Expansion:
         uses = template.uses
         bounds = rows.list_bounds((each for each in tested if each in self._tested), uses)
         is_generated = (self._is_bundled or bool(uses or bounds)) and not template.has_own_limit
-        return Test(role, str(name), document, name, uses, bounds, rows.known_failures, self._policies, is_generated)
+        test = Test(role, str(name), document, name, uses, bounds, rows.known_failures, self._policies)
+        return test._replace(is_generated=is_generated, is_sampled=bool(rows.sampled))
 
     def _list_subjects(self) -> Iterator[tuple[str, str, Names]]:
         """Yield each subject's role in the table, its name within that role, and its own placeholders."""
@@ -186,7 +192,7 @@ class Expansion:
         lost: dict[tuple[str, TestName], Test] = {}
         needs = {(each.role, fold(str(each.name))): each.unmet.description for each in found if isinstance(each, Unfit)}
         kinds = (*LIMITS, Kind.UNTESTED) if self._is_new else LIMITS
-        rows = [row for row in self._rows if row.kind in kinds]
+        rows = [row for row in self._rows if row.kind in kinds and not row.is_sampled]
         by_role = _group_by_role(found)
         for row in sorted(rows, key=lambda row: bool(row.role)):  # the cluster's row speaks for those of its roles
             owner = CLUSTER if self._subject in OF_CLUSTER else row.role

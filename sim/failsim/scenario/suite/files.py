@@ -9,7 +9,7 @@ from failsim.scenario.loading.cluster_file import INCLUDED_KEYS, Load, include_c
 from failsim.scenario.loading.sharing import share
 from failsim.scenario.loading.source import Source, SuiteSource, as_item_list
 from failsim.scenario.matrix import expand_matrix
-from failsim.scenario.suite.dead_rows import TABLE, check_objectives
+from failsim.scenario.suite.dead_rows import TABLE, check_objectives, require_record_test, require_rows
 from failsim.scenario.suite.expansion import Expansion, Test
 from failsim.scenario.suite.limits import apply_bounds
 from failsim.scenario.suite.table import Table, read_table
@@ -26,12 +26,14 @@ def expand_file(
 ) -> dict[str, Test]:
     """Return the tests by their names in `FILE::NAME`. Each document is complete and valid. Raises ScenarioError.
 
-    `table` replaces the one that the file names. `load`: see `include_cluster`. `is_new`: see `Expansion`.
+    `table` replaces the one that the file names, and its rows are not compared with the folder's files.
+    `load`: see `include_cluster`. `is_new`: see `Expansion`.
     """
     shared = copy(document)
     shared.value = select_keys(document.value, INCLUDED_KEYS)
     shared.keys = select_keys(document.keys, INCLUDED_KEYS)
     clusters = _share_clusters(source, shared, load)
+    is_saved = table is None
     table = table or _load_table(source, document)
 
     stem = PurePath(source.file).stem
@@ -54,7 +56,7 @@ def expand_file(
             complete = _complete(source, test.document, clusters[variant], variant)
             bounded = apply_bounds(source, expansions[variant].plan, complete, test.bounds, test.known_failures)
             tests[name] = test._replace(document=bounded, suite_cluster=cluster_file)
-    if not is_new:
+    if is_saved:
         applied = {bound.row for test in tests.values() for bound in test.bounds}
         check_objectives(source.folder, table, stem, expansions[first].roles, applied)
         notes = [list(each.list_notes(all_found)) for each in expansions.values()]
@@ -90,7 +92,15 @@ def _load_table(source: Source, document: YamlNode) -> Table:
     if source.folder is None or not item.is_text:
         raise source.fail(item, f"'{TABLE}' must name a CSV file beside this file; 'failsim init --suite' writes one")
     path = source.folder / item.value.replace("\\", "/")
-    return share(path, lambda: read_table(path, _find_cluster_file(source, document) or "CLUSTER_FILE"))
+    cluster = _find_cluster_file(source, document) or "CLUSTER_FILE"
+
+    def read() -> Table:
+        table = read_table(path, cluster)
+        require_rows(table, cluster)
+        require_record_test(source.folder, table, cluster)
+        return table
+
+    return share(path, read)
 
 
 def _list_names(test: Test, variant: str) -> Iterator[str]:

@@ -49,6 +49,7 @@ class TestRows:
         own = [row for row in self.select(role, *OF_TESTS) if row.role == role]
         self.is_recorded = is_new or any(row.kind in LIMITS and row.item != ALL_TESTS for row in own)
         self.known_failures = tuple(row.value for row in own if row.kind is Kind.FAILS)
+        self.sampled = [row for row in own if row.is_sampled]
 
     def select(self, role: str, *kinds: Kind) -> list[Row]:
         if role not in self._rows:

@@ -4,7 +4,8 @@ A policy needs a row only if it differs from its default. Each role records the 
 that an upgrade can be accepted for one role at a time. Pass the plan from `subjects.read_certain_plan`.
 
 Invariant: a gain is never a loss, and neither is stating a default, replacing a node or reordering nodes.
-           A vote that a node gets back is no gain, because quorum can then depend on that node.
+           A vote that a node gets back is no gain, because quorum can then depend on that node. Nor is a
+           new resource whose failure affects its role.
            After all differences of a role are applied to the table, it has none.
 """
 
@@ -18,6 +19,7 @@ from failsim.scenario.loading.node_references import list_other_owners
 from failsim.scenario.schema import RELEASES
 from failsim.scenario.suite import policies
 from failsim.scenario.suite.rows import CLUSTER, Kind, Row, fold
+from failsim.scenario.suite.subjects import affects_role
 from failsim.scenario.suite.table import Table
 from failsim.stored.suites import NO_DOMAIN
 from failsim.syntax.yaml_document import did_you_mean, quoted
@@ -138,8 +140,11 @@ def _compare_parts(plan: ClusterPlan, role: str, recorded: list[Row]) -> Iterato
             yield Difference(old, new, *_judge_change(plan, old, new, recorded))
 
     replaced = {row.key for row in recorded if row.kind not in _REPEATED}
+    has_resources = any(row.kind is Kind.RESOURCE for row in recorded)
     for new in added:
-        if new.key not in replaced:
+        if new.kind is Kind.RESOURCE and has_resources and affects_role(plan, new.item):
+            yield Difference(None, new, True, f"the resource {new.item} is new, and its failure can stop the role")
+        elif new.key not in replaced:
             yield Difference(None, new, False, _GAINS[new.kind].format(item=new.item, value=new.value))
 
 

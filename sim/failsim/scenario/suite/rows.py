@@ -18,6 +18,9 @@ CLUSTER = ""
 SKIP = "skip"
 """A test's value instead of a limit. An empty value is a test without a limit."""
 
+SAMPLED = "sampled"
+"""The value of an `untested` row for a test that runs, but whose proof exceeds the limit of work."""
+
 ALL_TESTS = "*"
 
 _GENERATED = "failsim ["  # with a bracket first, the cell would get an apostrophe
@@ -29,7 +32,7 @@ class Kind(StrEnum):
     OUTAGES = "outages"
     OBJECTIVE = "objective"
     FAILS = "fails"
-    UNTESTED = "untested"  # only tells the reader why a test was dropped
+    UNTESTED = "untested"  # tells the reader why a test was dropped, or is `SAMPLED`
     DEFAULT = "default"
     RELEASE = "release"
     POLICY = "policy"
@@ -134,6 +137,10 @@ class Row:
     @property
     def is_skip(self) -> bool:
         return self.kind in LIMITS and self.value.lower() == SKIP
+
+    @property
+    def is_sampled(self) -> bool:
+        return self.kind is Kind.UNTESTED and self.value.lower() == SAMPLED
 
     @cached_property
     def limit(self) -> int | None:

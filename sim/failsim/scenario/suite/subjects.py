@@ -64,6 +64,11 @@ def fails_over(plan: ClusterPlan, resource: str) -> bool:
     return resource_property(plan, resource, "RestartAction") == _FAILS_OVER
 
 
+def affects_role(plan: ClusterPlan, resource: str) -> bool:
+    """Whether the resource's failure can fail its role over, or stop another resource."""
+    return fails_over(plan, resource) or resource in plan.dependents
+
+
 def _find_group(plan: ClusterPlan, role: str) -> str | None:
     return next(filter(plan.availability_groups.__contains__, plan.groups[role].resources), None)
 
@@ -182,8 +187,8 @@ def _list_dependencies(plan: ClusterPlan, role: str) -> Iterable[Names]:
 
 
 def _list_minor(plan: ClusterPlan, role: str) -> Iterable[str]:
-    names = (each.name for each in list_resources(plan, role) if not fails_over(plan, each.name))
-    return (name for name in names if name not in _list_services(plan, role) and name not in plan.dependents)
+    names = (each.name for each in list_resources(plan, role) if not affects_role(plan, each.name))
+    return (name for name in names if name not in _list_services(plan, role))
 
 
 def _list_alternatives(plan: ClusterPlan, role: str) -> Iterable[str]:
