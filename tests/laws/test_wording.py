@@ -16,8 +16,8 @@ import pytest
 from click.testing import CliRunner, Result
 
 from failsim.cli import main
-from failsim.gate import known_failures
 from failsim.judge.failures import stored_failures
+from failsim.routes import known_failures
 from tests.library import FILES
 from tests.playground.own_player import list_clusters
 from tests.support.builder import fault, nodes

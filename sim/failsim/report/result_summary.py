@@ -111,6 +111,7 @@ class Summary(Frozen):
     background: tuple[str, ...] = ()
     problems: tuple[str, ...] = ()
     doubts: tuple[str, ...] = ()
+    has_unexpected_loss: bool = False
     is_sweep: bool = False
 
     @property
@@ -206,6 +207,10 @@ def _qualify_pass(summary: Summary, expect: Expect | None, deciding: Collection[
     if not (summary.passed and clauses and expect and expect.stated):
         return summary
     return replace(summary, reason=f"{summary.reason} This pass {', and '.join(clauses)}.")
+
+
+def _has_loss(failing: Iterable[ScenarioNote]) -> bool:
+    return any(note.code in (UNCHECKED_LOSS, UNCHECKED_OUTAGE) for note in failing)
 
 
 def _explain_acceptance(failing: Iterable[ScenarioNote]) -> str:
@@ -318,6 +323,7 @@ def summarize_run(verdict: Verdict) -> Summary:
         unresolved=tuple(undecided),
         next_step=suggest_next_step(verdict) or _explain_acceptance(() if verdict.unmet_lines else failing),
         causes=list_causes(verdict),
+        has_unexpected_loss=_has_loss(failing),
         problems=_state_problems((*others, *_list_untold(failing, verdict.warning_lines)), [verdict]),
     ).with_notes(notes, deciding)
     if expect.depends_on_delays or not verdict.writes:
@@ -369,6 +375,7 @@ def summarize_search(
 
     summary = Summary(document["passed"], reason, failures, tuple(_list_unresolved(document)), next_step=next_step)
     summary = replace(summary, problems=_state_problems(failures, ()), is_sweep="seeds" in document)
+    summary = replace(summary, has_unexpected_loss=_has_loss(failing))
     notes = [*_list_search_notes(document), *(note for note in warnings if note not in failing)]
     summary = summary.with_notes(notes, distinct((*deciding, *(each for each in doubts if each.is_assumption))))
 

@@ -25,6 +25,7 @@ from failsim.history.notes import (
 )
 from failsim.judge.loss_windows.loss_window import list_window_notes
 from failsim.judge.result import Standard
+from failsim.judge.rule_ids import NOT_REACHED
 from failsim.judge.shown_failures import state_failure, state_timings
 from failsim.judge.wording import begin_sentence
 from failsim.limits.time_limit import Limits
@@ -39,6 +40,7 @@ from failsim.routes.known_failures import (
 )
 from failsim.routes.runs import check_cases, replay_run, run_once
 from failsim.scenario.model import Scenario
+from failsim.syntax.note_wording import Weight
 from failsim.syntax.sequences import distinct
 
 _MAX_SEARCHED_ROLES = 10
@@ -160,11 +162,13 @@ class ReportedRun(Run):
 
     @property
     def found_warnings(self) -> ScenarioNotes:
-        return _merge_warnings(() if self.check is None else self.check.found_warnings, self.run.found_warnings)
+        own = self.run.found_warnings
+        return own if self.check is None else _merge_warnings(self.check.found_warnings, own)
 
     @property
     def all_warnings(self) -> ScenarioNotes:
-        return _merge_warnings(() if self.check is None else self.check.all_warnings, self.run.all_warnings)
+        own = self.run.all_warnings
+        return own if self.check is None else _merge_warnings(self.check.all_warnings, own)
 
     @property
     def window(self) -> str:
@@ -234,6 +238,7 @@ def with_shared_runs(scenario: Scenario) -> Scenario:
 
 def _merge_warnings(checked: ScenarioNotes, own: ScenarioNotes) -> ScenarioNotes:
     codes = {(warning.code, warning.weight) for warning in checked}  # a check can word the same warning differently
+    codes.add((NOT_REACHED, Weight.DOUBT))  # another timing may reach the command
     return *checked, *(warning for warning in own if (warning.code, warning.weight) not in codes)
 
 
