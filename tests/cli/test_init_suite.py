@@ -59,11 +59,11 @@ def write_cluster(text: str) -> None:
 @pytest.mark.slow
 def test_the_suite_passes_until_the_cluster_gets_worse(pytester: pytest.Pytester) -> None:
     write_cluster(CLUSTER)
-    assert init("--suite").exit_code == 0
+    assert init("--suite --no-check").exit_code == 0
     assert not any("NODE" in path.read_text(encoding="utf-8") for path in Path("scenarios").glob("*.yaml"))
 
     write_cluster(CLUSTER.replace("NODE1, NODE2", "NODE2, NODE3, NODE1") + "    New: {resources: {App: {}}}\n")
-    assert pytester.runpytest().ret == pytest.ExitCode.OK
+    assert pytester.runpytest("-ofailsim_check=false").ret == pytest.ExitCode.OK
     assert "scenarios/crash.yaml::new" in [each.file for each in failsim.variants("scenarios/crash.yaml")]
 
     for old, new, test, cause in [
@@ -226,11 +226,11 @@ def test_a_weak_design_has_expected_failures(pytester: pytest.Pytester) -> None:
 @pytest.mark.slow
 def test_a_warning_about_the_cluster_fails_one_test() -> None:
     write_cluster(CLUSTER)
-    init("--suite")
+    init("--suite --no-check")
     write_cluster(CLUSTER.replace("Relay: {", "Relay: {parameters: {MoveTypeThreshold: 1000}"))
     (reason,) = list_failing().values()
     assert "(warning ignored-setting)" in reason
-    assert reason in init("--suite --accept").stdout.partition("The suite still fails")[2]
+    assert reason in init("--suite --accept --no-check").stdout.partition("The suite still fails")[2]
     assert not any(",fails," in row for row in read_rows())
 
 
@@ -279,13 +279,13 @@ def test_init_counts_its_tests_and_sets_up_the_ci_command(choose_tests, monkeypa
     result = init(f"--suite {TWO_NODES}")
     assert "Simulating 3 tests" in result.stdout
     assert "2 of 3 tests after" in result.stderr
-    assert result.stdout.endswith("  failsim report scenarios --check --strict --budget 80000\n")
-    assert Path("pytest.ini").read_bytes().endswith(b"failsim_check = true\nfailsim_budget = 80000\n")
+    assert result.stdout.endswith("  failsim report scenarios\n")
+    assert Path("pytest.ini").read_bytes().endswith(b"failsim_scenarios = scenarios\n")
 
 
 def test_a_budget_requires_a_check() -> None:
-    result = init(f"--suite --budget 100 {TWO_NODES}")
-    assert (result.exit_code, "--budget requires --check" in result.stderr) == (2, True)
+    result = init(f"--suite --no-check --budget 100 {TWO_NODES}")
+    assert (result.exit_code, "remove it or --no-check" in result.stderr) == (2, True)
 
 
 @pytest.mark.slow
@@ -331,15 +331,6 @@ def test_failback_and_anti_affinity_are_tested() -> None:
     assert "FailbackWindowStart was 1, and is now not set" in list_failing("configuration")["configuration::shop"]
     write_cluster(tuned.replace("NODE2, AntiAffinityClassNames: A", "NODE2"))
     assert "the same AntiAffinityClassNames" in list_failing("anti-affinity")["anti-affinity::shop"]
-
-
-@pytest.mark.parametrize(("roles", "is_said"), [(10, False), (11, True)])
-def test_a_report_says_when_it_skips_the_search_for_tie_breakers(roles: int, is_said: bool) -> None:
-    groups = {f"Role{number}": {"resources": {f"App{number}": {}}} for number in range(roles)}
-    text = f"cluster: {{release: 2022, nodes: [A, B], groups: {groups}}}\nsteps: [wait: 1s]\nexpect: {{quorum: kept}}"
-    Path("a.yaml").write_text(text, encoding="utf-8")
-    result = CliRunner().invoke(main, ["report", "a.yaml", "--out", "out", "--format", "junit"])
-    assert (result.exit_code, "Only one timing" in result.stderr) == (0, is_said)
 
 
 @pytest.mark.parametrize("options", ["", "conf/cluster.yaml", pytest.param("--suite", marks=pytest.mark.slow)])
@@ -424,7 +415,7 @@ def test_a_weakness_is_explained_by_a_run_in_which_a_role_fails(choose_tests) ->
     choose_tests("patch-night")
     apart = "storage: Volume, properties: {AntiAffinityClassNames: [Apart]}}"
     write_cluster(STRETCHED.replace("storage: Volume}", f"{apart}\n    Rival: {{type: Virtual Machine, {apart}"))
-    assert "only an asynchronous copy in West (test: patch-night)" in init("--suite").stdout
+    assert "only an asynchronous copy in West (test: patch-night)" in init("--suite --no-check").stdout
 
 
 @pytest.mark.slow
@@ -489,5 +480,4 @@ def test_pytest_accepts_the_advised_settings(
     settings = (line.strip() for line in capsys.readouterr().out.splitlines()[1:])
     Path(name).write_text("\n".join((f"[{section}]", *settings)), encoding="utf-8")
     config = pytester.parseconfig()
-    found = [config.getini(f"failsim_{key}") for key in ("scenarios", "strict", "check", "budget")]
-    assert found == [["scenarios"], True, True, "80000"]
+    assert config.getini("failsim_scenarios") == ["scenarios"]

@@ -36,10 +36,8 @@ from tests.support.suite_project import (
 def test_the_log_has_a_line_for_a_pass_and_the_cause_of_a_failure():
     save(a=PASSES, b=FAILS)
     result, verbose = call("report suite --strict"), call("report suite --strict --verbose --out failsim-reports")
-    lines, last = (
-        result.stderr.splitlines(),
-        f"FAIL: 1 of 2 scenarios failed; 1 passed; 1 proved for every timing. First failure: {HEADLINE}.\n",
-    )
+    lines = result.stderr.splitlines()
+    last = f"FAIL: 1 of 2 scenarios failed; 1 passed; 1 proved for every timing. First failure: {HEADLINE}.\n"
     assert (result.exit_code, result.stdout, verbose.stderr.endswith(last)) == (1, last, True)
     assert lines[:2] == [f"[1/2] {Path('suite/a.yaml')}: PASS", f"[2/2] {Path('suite/b.yaml')}: FAIL"]
     assert ("For the full timeline" in result.stderr, "For the full timeline" in verbose.stderr) == (False, True)
@@ -99,11 +97,8 @@ def test_an_expected_failure_is_shown_but_does_not_fail(command):
     several = call(f"{command} suite")
     text = " ".join(several.output.split())
     hints = 0 if command.startswith("sweep") else 1  # only a proof shows that a failure is gone
-    assert (several.exit_code, text.count("N1 has no spare"), text.count("remove its 'expected_failure'")) == (
-        0,
-        1,
-        hints,
-    )
+    assert (several.exit_code, text.count("N1 has no spare")) == (0, 1)
+    assert text.count("remove its 'expected_failure'") == hints
     assert "PASS: 1 of 2 scenarios passed; 1 expected failure" in text.rpartition(". ")[2]
 
     alone = call(f"{command} suite/known.yaml")

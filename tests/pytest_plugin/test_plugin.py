@@ -95,6 +95,46 @@ def test_a_loss_that_nothing_expects_fails_and_gets_no_golden_verdict(project: P
     result.stdout.fnmatch_lines(["*Port = 8080 is lost*", "1 not written*"])
 
 
+@pytest.mark.long
+@pytest.mark.slow
+def test_labels_titles_files_and_a_marker_select(project: Project) -> None:
+    project.write("s/one.yaml")
+    project.write("s/two.yaml", EDIT.replace("as: edit", "as: tweak").replace("{edit:", "{tweak:"))
+    for arguments, passed in (
+        (("-k", "tweak"), 1),
+        (("-k", "manual"), 2),
+        (("-k", "two"), 1),
+        (("-m", "failsim"), 2),
+        (("-m", "not failsim"), 0),
+    ):
+        project.run("s", *arguments).assert_outcomes(passed=passed, deselected=2 - passed)
+
+
+@pytest.mark.slow
+def test_project_without_scenarios_has_no_overhead(project: Project) -> None:
+    """Nothing of failsim's own dependencies is imported, and warnings as errors find none."""
+    project.write(
+        "test_it.py",
+        "import sys\n\ndef test_it():\n"
+        "    heavy = {'msgspec', 'yaml', 'simpy', 'rich', 'click', 'matplotlib', 'failsim.api', 'failsim.registry'}\n"
+        "    assert not heavy & set(sys.modules)\n",
+    )
+    project.write("data.yaml", "a: 1\n")
+    project.alone("-W", "error").assert_outcomes(passed=1)
+
+
+# --- what a failure says ------------------------------------------------------------------------------------------
+
+
+def failing(result: pytest.RunResult) -> str:
+    """The part of the output about failures, without what differs from run to run."""
+    text = "\n".join(line.rstrip() for line in result.outlines)
+    shown = text[text.index("= FAILURES =") :]
+    shown = shown[shown.index("\n") + 1 :]
+    ended = re.sub(r"=+( .* in )\d+\.\d+s.* =+", lambda last: f"{last[1]}0.00s ".center(80, "="), shown)
+    return ended.strip("\n") + "\n"
+
+
 def test_failure_shows_the_timeline(project: Project) -> None:
     """`FAILSIM_UPDATE_SNAPSHOTS=1` rewrites the committed output, to be read as prose."""
     project.write("scenarios/port.yaml", WRONGLY_EXPECTED)
@@ -270,11 +310,8 @@ def test_every_timing_is_checked_unless_that_is_turned_off(project):
 
 
 def test_each_variant_is_a_test_with_its_own_golden_verdict(project: Project) -> None:
-    project.write(
-        "one.yaml",
-        EDIT
-        + "matrix: {timing: [{resource_online: 1s, resource_offline: 1s}, {resource_online: 2s, resource_offline: 1s}]}\n",
-    )
+    timings = "{resource_online: 1s, resource_offline: 1s}, {resource_online: 2s, resource_offline: 1s}"
+    project.write("one.yaml", EDIT + f"matrix: {{timing: [{timings}]}}\n")
     project.run("one.yaml", "--failsim-update").assert_outcomes(passed=2)
     assert sorted(path.name for path in project.folder.rglob("one.*.txt")) == ["one.timing1.txt", "one.timing2.txt"]
     project.run("one.yaml", "-k", "timing2").assert_outcomes(passed=1, deselected=1)
