@@ -20,7 +20,7 @@ failsim run scenarios/01-edit-while-offline.yaml
 failsim run scenarios
 ```
 
-A scenario passes if it meets its expectations, so one that expects a lost change passes when that change is lost.
+All of them pass, because each expects the loss or the outage that it shows.
 Without a clone, `failsim examples --copy scenarios` copies these files. To write your own, follow the
 [tutorial](../sim/docs/tutorial/first-scenario.md)."""
 

@@ -58,6 +58,7 @@ class Run(Verdict):
     find_deciding: Callable[[], tuple[ScenarioNote, ...]] = tuple
     diagnose: Callable[[Verdict], Diagnosis] | None = None
     only_detects_changes = False
+    """Whether it is the result of a generated test, which no assumption makes inconclusive."""
     unapplied_choice: str | None = None
     """The pinned choice from which the run diverged, if any."""
 

@@ -87,18 +87,18 @@ def test_usage_error_points_to_the_subcommand_help(capsys: pytest.CaptureFixture
     assert called(capsys, "rnu")[2].endswith("did you mean 'run'? See 'failsim --help'\n")
 
 
-def test_scenario_without_expectations_warns_of_its_loss(capsys: pytest.CaptureFixture[str], tmp_path: Path) -> None:
-    """The last line has the loss, and an earlier one says how to make it fail."""
+def test_scenario_without_expectations_fails_for_its_loss(capsys: pytest.CaptureFixture[str], tmp_path: Path) -> None:
+    """The last line has the loss, and an earlier one says how to expect it."""
     file = tmp_path / "x.yaml"
     file.write_text(Path(EDIT).read_text(encoding="utf-8").split("expect:", maxsplit=1)[0], encoding="utf-8")
     for arguments in (("run",), ("check",), ("sweep", "--seeds", "1")):
         status, out, _ = called(capsys, *arguments, str(file))
-        assert status == 0
-        assert out.splitlines()[-1] == "WARNING: Port = 8080 is lost, because it was set while Spooler was offline."
-        assert "add 'changes: survive' under 'expect:'" in out
+        assert status == 1
+        assert out.splitlines()[-1] == "FAIL: Port = 8080 is lost, because it was set while Spooler was offline."
+        assert "add:  expect: {writes: {edit: lost}}" in out
         assert "✓" not in out
     several = " ".join(called(capsys, "run", str(file), str(file))[1].split())
-    assert several.count("x.yaml: WARNING: Port = 8080 is lost, because") == 2
+    assert several.count("x.yaml: FAIL: Port = 8080 is lost, because") == 2
 
 
 def test_demo_writes_its_scenario_as_a_starting_point(capsys: pytest.CaptureFixture[str], tmp_path: Path) -> None:
@@ -245,7 +245,7 @@ def test_json_is_an_object_for_one_and_a_list_for_several(capsys: pytest.Capture
     assert set(document) - {"scenario_notes"} == {
         "scenario", "file", "seed", "profile", "policy", "ended_at", "passed", "failures", "writes", "anomalies",
         "resources", "availability", "checkpoints", "registry", "history_sha256", "replay", "summary",
-        "downtime_ranges", "assumptions",
+        "roles_with_stated_times", "assumptions",
     }  # fmt: skip
     assert set(document["writes"][0]) == {
         "id", "label", "at", "by", "node", "key", "value", "change", "fate", "cause", "undone_at", "undone_on", "why",
@@ -409,8 +409,7 @@ def test_lane_command_wraps_after_a_backslash_or_hyphen() -> None:
 def test_every_timeline_renders(name: str) -> None:
     out = io.StringIO()
     show_scenario(verdict_of(name), Console(file=out, width=100))
-    is_warned = any(note.code == "unchecked-loss" for note in verdict_of(name).all_warnings)
-    assert out.getvalue().splitlines()[-1].startswith("WARNING: " if is_warned else "PASS: ")
+    assert out.getvalue().splitlines()[-1].startswith("PASS: ")
 
 
 @pytest.mark.slow

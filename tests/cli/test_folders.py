@@ -9,7 +9,7 @@ from click.testing import CliRunner
 from failsim.cli import main
 from failsim.history.fates import AnomalyKind
 
-CLUSTER = "cluster: {release: 2022, nodes: [A, B], groups: {Web: {resources: {Web: {}}}}}\n"
+CLUSTER = "cluster: {release: 2022, nodes: [A, B], quorum: NodeAndDiskMajority, roles: {Web: {resources: {Web: {}}}}}\n"
 CRASH = CLUSTER + "steps: [{fault: crash, node: A}]\n"
 COMMANDS = ["run", "check", "sweep --seeds 1 --jobs 1"]
 

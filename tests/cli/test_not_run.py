@@ -76,7 +76,9 @@ def test_sweep_reports_the_first_seed_among_its_own_seeds(tmp_path):
     first = next(seed for seed in range(60) if run_once(scenario, seed=seed).passed_over)
     (left,) = failsim.sweep(scenario, seeds=60, out=tmp_path).left
     assert left.endswith(f"first with seed {first}")
-    assert failsim.sweep(scenario, seeds=first, out=tmp_path).passed is True
+    shorter = failsim.sweep(scenario, seeds=first, out=tmp_path)
+    assert shorter.left == ()
+    assert [doubt.code for doubt in shorter.conclusion.doubts] == ["not-reached"]
 
 
 @pytest.mark.slow

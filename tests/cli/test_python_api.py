@@ -75,8 +75,8 @@ SET_PORT = r"Set-ItemProperty HKLM:\SOFTWARE\Shop Port 81"
 @pytest.mark.parametrize(
     ("label", "expect", "word", "name"),
     [
-        ({}, {}, "WARNING", "Port = 81"),
-        ({"as_": "edit"}, {}, "WARNING", "edit"),
+        ({}, {}, "FAIL", "Port = 81"),
+        ({"as_": "edit"}, {}, "FAIL", "edit"),
         ({"as_": "edit"}, {"writes": {"edit": "lost"}}, "PASS", "edit"),
         ({}, {"changes": "survive"}, "FAIL", "Port = 81"),
     ],
@@ -85,7 +85,7 @@ def test_a_repr_names_a_loss(label, expect, word, name):
     scenario = SHOP.steps("Stop-ClusterResource Till", do(SET_PORT, **label), "Start-ClusterResource Till")
     scenario = scenario.expect(**expect) if expect else scenario
     results = {
-        "": run_once(scenario),
+        "": failsim.run(scenario),
         "1 schedule; ": failsim.check(scenario),
         "1 run; ": failsim.sweep(scenario, seeds=1, jobs=1),
     }

@@ -195,16 +195,14 @@ def test_an_expected_loss_is_called_a_loss():
         "\nPASS: Port = 8080 is lost, as expected, because it was set while Spooler was offline.\n"
     )
     assert call("run", lost, kept).stdout.endswith(
-        "\nPASS: 2 of 2 scenarios passed; in 1 of them a change is lost, as expected.\n"
+        "\nPASS: 2 of 2 scenarios passed; each proved for every timing; in 1 of them a change is lost, as expected.\n"
     )
     assert call("run", lost, "--policy", "merge").stdout.splitlines()[-1].startswith("FAIL: ")
-    assert "\nFAIL: 1 of 2 scenarios failed; 1 passed.\n" in call("run", lost, kept, "--policy", "merge").stdout
+    assert "\nFAIL: 1 of 2 scenarios failed; 1 passed" in call("run", lost, kept, "--policy", "merge").stdout
 
 
-@pytest.mark.parametrize(
-    ("expect", "remark"), [("", ""), ("expect: {resources: {Spooler: {state: Online}}}", "; every expectation is met")]
-)
-def test_a_loss_that_nothing_expects_is_not_called_expected(expect, remark):
+@pytest.mark.parametrize("expect", ["", "expect: {resources: {Spooler: {state: Online}}}"])
+def test_a_loss_that_nothing_expects_is_not_called_expected(expect):
     Path("a.yaml").write_text(CLUSTER.steps(*LOSING.splitlines()).to_yaml() + expect, "utf-8")
     last = call("run", "a.yaml").stdout.splitlines()[-1]
-    assert last == f"WARNING: Port = 8080 is lost, because it was set while Spooler was offline{remark}."
+    assert last == "FAIL: Port = 8080 is lost, because it was set while Spooler was offline."

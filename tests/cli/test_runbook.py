@@ -74,7 +74,8 @@ def test_json_matches_run_and_check(capsys: pytest.CaptureFixture[str], every: t
     document = json.loads(out)
     assert (status, document["passed"], document["file"]) == (1, False, TIDY)
     assert document["failures"][0].startswith("writes: line 7: expected kept or superseded, found lost (offline-edit)")
-    assert set(document) == set(json.loads(_json_of("check" if every else "run", capsys))) - {"downtime_ranges"}
+    optional = {"roles_with_stated_times", "scenario_notes"}
+    assert set(document) - optional == set(json.loads(_json_of("check" if every else "run", capsys))) - optional
 
 
 def _json_of(command: str, capsys: pytest.CaptureFixture[str]) -> str:

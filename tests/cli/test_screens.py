@@ -16,14 +16,15 @@ CALLS = {
     "run-cluster": (0, "run cluster.yaml"),
     "run-pass": (0, "run power-loss.yaml"),
     "run-no-outage": (0, "run heartbeat-cable-pulled.yaml"),
-    "run-patch": (0, "run rolling-patch.yaml"),
-    "run-deciding": (0, "run tight-limit.yaml"),
+    "run-patch": (3, "run rolling-patch.yaml"),
+    "run-deciding": (3, "run tight-limit.yaml"),
     "run-lost-edit": (1, "run offline-edit.yaml"),
     "run-misplaced": (1, "run misplaced-role.yaml"),
     "run-quorum": (1, "run witness-and-node.yaml"),
     "run-several": (1, "run power-loss.yaml tight-limit.yaml misplaced-role.yaml"),
     "check-several": (1, "check public-cable-pulled.yaml heartbeat-cable-pulled.yaml misplaced-role.yaml"),
-    "check-pass": (0, "check public-cable-pulled.yaml"),
+    "check-pass": (0, "check power-loss.yaml"),
+    "check-unmeasured": (3, "check public-cable-pulled.yaml"),
     "check-no-outage": (0, "check heartbeat-cable-pulled.yaml"),
     "check-lost-edit": (1, "check offline-edit.yaml"),
     "check-misplaced": (1, "check misplaced-role.yaml"),
@@ -78,7 +79,8 @@ def test_verbose_and_json_have_what_is_counted(command):
 
     assert f"{len(summary['counted'])} more assumption" in default
     assert all(note["text"] in verbose and note["text"] not in default for note in summary["counted"])
-    assert all(note["text"] in verbose and note["brief"] in default for note in summary["shown"])
+    shown = [note for note in summary["shown"] if note["code"] != "timings"]  # that is for pages
+    assert all(note["text"] in verbose and note["brief"] in default for note in shown)
     assert "timing.heartbeats_missed" in [note["key"] for note in summary["shown"]]
 
 
@@ -94,5 +96,6 @@ def test_an_exported_procedure_has_a_summary(command, tmp_path):
     result = call(*command.split(), scenario, "--page", str(page))
 
     assert result.exit_code == 0
-    assert result.stdout.splitlines()[-1].startswith("PASS: ")
-    assert "PASS: " in page.read_text(encoding="utf-8")
+    word = "NO FAILURE FOUND: " if "sweep" in command else "PASS: "
+    assert result.stdout.splitlines()[-1].startswith(word)
+    assert word in page.read_text(encoding="utf-8")

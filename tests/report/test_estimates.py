@@ -13,7 +13,11 @@ from failsim.report.result_summary import summarize_run
 from tests.support.builder import do, fault, nodes
 
 SHOP = nodes("A", "B", release=2022).checkpoint("Shop", "Till", r"SOFTWARE\Shop", Port=80)
-CRASH = SHOP.steps(fault("crash", "A", at="10s")).expect(roles={"Shop": {"max_downtime": "5min"}})
+CRASH = (
+    SHOP.cluster(quorum="NodeAndDiskMajority")
+    .steps(fault("crash", "A", at="10s"))
+    .expect(roles={"Shop": {"max_downtime": "5min"}})
+)
 TILL = Unmeasured("Till", START, SECOND, 30 * SECOND)
 
 
@@ -112,7 +116,8 @@ def test_a_quarantine_can_be_endless():
 def test_a_failing_map_blames_durations_only_if_slow_ones_prevent_the_loss(latest, decides):
     edit = do(r"Set-ItemProperty HKLM:\SOFTWARE\Shop Port 81", as_="edit", at={"between": ["1s", latest]})
     steps = edit, do("Stop-ClusterGroup Shop", at="0s"), do("Start-ClusterGroup Shop", at="10s")
-    drawn = loss_map(SHOP.steps(*steps).expect(writes={"edit": "kept"}).load(), ["edit"])
+    draft = SHOP.steps(*steps).having(accept_warnings=["rejected"])  # a slow stop makes the start fail
+    drawn = loss_map(draft.expect(writes={"edit": "kept"}).load(), ["edit"])
     assert drawn.failures
     assert any(note.key == "timing" for note in drawn.deciding) is decides
 

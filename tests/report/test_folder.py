@@ -34,7 +34,7 @@ def called(capsys: pytest.CaptureFixture[str], *arguments: str) -> tuple[int, st
 def test_each_format_is_written_and_listed(capsys: pytest.CaptureFixture[str], tmp_path: Path) -> None:
     pytest.importorskip("matplotlib")
     status, out, err = called(capsys, "report", str(EDIT), "--out", str(tmp_path / "r"))
-    assert (status, err) == (0, f"{EDIT}: PASS\nPASS: 1 of 1 scenario passed.\n")
+    assert (status, err) == (0, f"{EDIT}: PASS\nPASS: 1 of 1 scenario passed; proved for every timing.\n")
     made = sorted((tmp_path / "r").iterdir())
     assert [path.name for path in made] == [
         "junit.xml", "offline-edit.html", "offline-edit.md", "offline-edit.png", "offline-edit.svg",

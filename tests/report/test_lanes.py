@@ -92,4 +92,4 @@ def test_an_image_whose_checkpoint_is_never_added_is_shown(tmp_path) -> None:
     assert (saved.resource, saved.key) in timeline(verdict).checkpoints
 
     (file := tmp_path / "interrupted.yaml").write_text(draft.to_yaml(), encoding="utf-8")
-    assert call("run", str(file), "--verbose", "--page", str(tmp_path / "page.html")).exit_code == 0
+    assert call("run", str(file), "--verbose", "--page", str(tmp_path / "page.html")).exit_code == 1  # both nodes stop

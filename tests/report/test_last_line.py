@@ -31,8 +31,8 @@ REJECTED = f"FAIL: {BAD_CHECKPOINT} fails with ERROR_FILE_NOT_FOUND (2)"
 
 # The scenario, the exit code, the last line of `run`, and that of `check` if it differs.
 LAST_LINES = {
-    "a loss without expect": (OFFLINE_EDIT, 0, f"WARNING: {LOST}"),
-    "a labeled loss without expect": (LABELED, 0, f"WARNING: {LOST}"),
+    "a loss without expect": (OFFLINE_EDIT, 1, f"FAIL: {LOST}"),
+    "a labeled loss without expect": (LABELED, 1, f"FAIL: {LOST}"),
     "changes must survive": (OFFLINE_EDIT.expect(changes="survive"), 1, f"FAIL: {LOST}"),
     "a label must be kept": (LABELED.expect(writes={"port": "kept"}), 1, f"FAIL: {LOST}"),
     "an expected loss": (
@@ -56,7 +56,7 @@ LAST_LINES = {
         OFFLINE_EDIT.expect(registry={"APP1": {rf"HKLM\{KEY}": {"Port": 8080}}}),
         1,
         f"{WRONG_VALUE}; {LOST}",
-        f"{WRONG_VALUE}.",
+        f"{WRONG_VALUE}; 1 other failure can occur.",
     ),
     "a failed command behind a loss": (
         CLUSTER.steps(BAD_CHECKPOINT, f"reg add {BILLING} /v Port /t REG_DWORD /d 81 /f").expect(changes="survive"),
@@ -98,27 +98,24 @@ def test_the_last_line(name, command):
     assert expected.startswith("PASS") or not any(line.startswith("PASS") for line in lines)
 
 
-@pytest.mark.parametrize(
-    ("command", "others", "last_line"),
-    [
-        ("run", 1, "2 of 2 scenarios passed; 1 has a loss that nothing expects; 1 has no 'expect:' to check."),
-        ("check", 1, "2 of 2 scenarios passed; 1 has a loss that nothing expects."),
-        ("report", 0, "1 of 1 scenario passed; 1 has a loss that nothing expects."),
-        ("report", 1, "2 of 2 scenarios passed; 1 has a loss that nothing expects."),
-        ("report --check", 1, "2 of 2 scenarios passed; 1 has a loss that nothing expects."),
-    ],
-)
-def test_a_total_with_an_unexpected_loss_is_a_warning(command, others, last_line):
-    exit_code, lines = print_result(command, OFFLINE_EDIT, *[ONLINE_EDIT] * others)
-    assert (exit_code, lines[-1]) == (0, f"WARNING: {last_line}")
+@pytest.mark.parametrize("command", ["run", "check", "report"])
+def test_a_total_with_an_unexpected_loss_fails(command):
+    exit_code, lines = print_result(command, OFFLINE_EDIT, ONLINE_EDIT)
+    assert exit_code == 1
+    assert lines[-1].startswith("FAIL: 1 of 2 scenarios failed")
     assert not any(line.startswith("PASS") for line in lines)
 
 
 @pytest.mark.parametrize(("command", "end"), [("run", "; 2 registry changes survive."), ("check", ".")])
-def test_a_warning_names_a_lost_setting_that_no_step_writes(command, end):
-    result = call(command, ROOT / "scenarios" / "outdated-copy.yaml")
+def test_a_failure_names_a_lost_setting_that_no_step_writes(command, end):
+    text = (ROOT / "scenarios" / "outdated-copy.yaml").read_text("utf-8")
+    Path("a.yaml").write_text(text.partition("expect:")[0], "utf-8")
+    result = call(command, "a.yaml")
     loss = 'Database = "SQLNEW" reverts to "SQLRETIRED" on APP2 (checkpoint-rolled-back)'
-    assert (result.exit_code, result.stdout.splitlines()[-1]) == (0, f"WARNING: {loss}{end}")
+    assert result.exit_code == 1
+    assert (
+        result.stdout.splitlines()[-1] == f"FAIL: a setting of Orders Service that no step writes is lost: {loss}{end}"
+    )
 
 
 @pytest.mark.parametrize(
@@ -141,7 +138,8 @@ UNPROTECTED = r"reg add HKLM\SOFTWARE\Other /v A /d 1 /f"
 @pytest.mark.parametrize("first", [UNPROTECTED, r"Set-ItemProperty HKLM:\SOFTWARE\Missing Port 1"])
 def test_a_lost_change_is_named_before_a_lesser_problem(command, first):
     _, lines = print_result(command, CLUSTER.steps(first, STOP, EDIT, START))
-    assert lines[-1] == f"WARNING: {LOST.removesuffix('.')}; 1 other change does not survive."
+    assert lines[-1].startswith(f"FAIL: {LOST.removesuffix('.')}; 1 other change does not survive")
+    assert "✗ a change" not in " ".join(lines)
 
 
 @pytest.mark.parametrize("command", ["run", *SEARCHES])
@@ -150,7 +148,8 @@ def test_only_a_role_that_no_command_stops_is_an_unexpected_loss(command):
         command, CLUSTER.steps(fault("crash", "APP1", at="20s"), fault("crash", "APP2", at="30s"))
     )
     _, stopped = print_result(command, CLUSTER.steps(STOP))
-    assert (crashed[-1].split()[:2], stopped[-1].split()[0]) == (["WARNING:", "Orders"], "PASS:")
+    assert crashed[-1].startswith("FAIL: Orders ")
+    assert stopped[-1].startswith("NO FAILURE FOUND: " if "sweep" in command else "PASS: ")
 
 
 def test_a_report_shows_the_timing_with_the_loss():
@@ -180,7 +179,9 @@ def test_a_change_that_is_always_lost_is_not_said_to_depend_on_the_timing(comman
     passive = do(rf"Set-ItemProperty HKLM:\{KEY} Mode 1", on="APP2")
     racing = do(EDIT, at={"between": ["10s", "30s"]})
     _, lines = print_result(command, CLUSTER.steps(passive, racing, fault("crash", "APP1", at="20s")))
-    assert lines[-1].startswith("WARNING: Mode = 1 is lost")
+    text = " ".join(" ".join(lines).split())
+    assert lines[-1].startswith("FAIL: ")
+    assert ("Mode = 1 is LOST (wrong-node) in every timing" if command == "check" else "FAIL: Mode = 1 is lost") in text
 
 
 def test_a_read_does_not_change_the_result_of_a_check():

@@ -8,6 +8,7 @@ from msgspec.structs import asdict, replace
 import failsim
 from failsim.history.notes import ScenarioNote, make_assumption, make_step_warning, select_warnings
 from failsim.judge.findings.warnings import REJECTED_STEP_ADVICE, list_unchecked_losses
+from failsim.judge.result import Standard
 from failsim.report.result_summary import Summary, add_summary, get_summary, summarize_run
 from failsim.syntax.reason import with_arguments
 from tests.support.builder import fault, nodes
@@ -46,8 +47,8 @@ def test_errors_are_merged_and_only_the_last_warning_has_the_advice(word):
 
 @pytest.mark.usefixtures("word")
 def test_the_summary_of_a_search_keeps_the_records_out_of_its_json():
-    checked = failsim.check(APP.steps(REJECTED, REJECTED).load())
-    document = add_summary(checked.to_json(), checked.scenario, warnings=checked.all_warnings)
+    checked = failsim.check(APP.steps(REJECTED, REJECTED).load()).held_to(Standard.EXPECTATIONS)
+    document = add_summary(checked.to_json(), checked.scenario, result=checked)
     shown = get_summary(document).select_notes().values()
     assert [note.parts.advice for note in shown if note.is_warning] == ["", REJECTED_STEP_ADVICE]
     assert "'record'" not in str(document)

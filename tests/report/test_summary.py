@@ -41,13 +41,15 @@ def test_a_misplaced_role_fails_its_own_junit_case(output):
 def test_the_error_of_a_script_is_quoted_once(output, command):
     script = r"Move-ClusterGroup Shop -Node N9 -ErrorAction Stop\nStop-ClusterGroup Shop\nStart-ClusterGroup Shop"
     text = output(command, f'steps: [{{script: "{script}"}}]\nexpect: {{quorum: kept}}')
-    assert text.count("unknown node 'N9'") == text.count("Warning: step 1") == text.count("skips 2 lines") == 1
+    assert text.count("unknown node 'N9'") == text.count("skips 2 lines") == 1
+    assert "step 1: an error on line 1 stops the script" in text
 
 
 @pytest.mark.parametrize("command", COMMANDS[:3])
 def test_a_pass_says_what_it_depends_on(output, command):
-    text = output(command, "steps: [{do: Resume-ClusterNode N1}, {fault: crash, node: N2}]\nexpect: {quorum: kept}")
-    assert text.endswith("This pass depends on 1 assumption, and has 1 warning.")
+    steps = "steps: [{fault: crash, node: N1}]\nexpect: {roles: {Shop: {max_downtime: 32s}}}\nlimits: regression"
+    text = output(command, f"{steps}\nmatrix: {{quorum: [NodeAndDiskMajority]}}")
+    assert "This pass depends on 1 assumption." in text
 
 
 def test_a_pass_without_expectations_depends_on_nothing(output):

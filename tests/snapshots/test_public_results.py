@@ -13,8 +13,8 @@ from tests.support.runs import run_once
 
 UNDOCUMENTED = {
     "Run": """application_warnings begin case_warnings diagnose diverged file find_chances find_deciding history monitor
-        regression_keys strict_failures uncertainty""",
-    "Check": "policy scenario strict_failures until",
+        regression_keys uncertainty""",
+    "Check": "policy scenario until",
     "Survival": "design is_strict",
 }
 """The released members without a docstring. Never add to this list: document a new member, or make it private."""

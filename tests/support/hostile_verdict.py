@@ -8,7 +8,7 @@ from tests.support.runs import run_once
 
 SCRIPT = "</script><script>alert(1)</script><!--<script>"
 IMAGE = "<img src=x onerror=alert(2)>"
-NODE = "<b onclick=alert(4)>N\u202e</b>"
+NODE = "<b - onclick=alert(4)>N\u202e</b>"
 QUOTES = "\"'`${alert(3)}{{script}}{{data}}&lt;"
 TURNED = "\u202etxt.exe\u2066\u05d0\u05d1\u0627\u0644"
 CONTROLS = "a\u0001b\u007fc\u0085d\u2028e\u200bf"

@@ -101,7 +101,7 @@ def find_section(name: str, data: bytes) -> str:
         return lessons
     if name.startswith("sql-"):
         return sql_server
-    return recent if re.search(b"profile: wsfc|release: 2022", data) else original
+    return original if b"release: 2003" in data else recent
 
 
 def _list(files: dict[str, bytes]) -> None:

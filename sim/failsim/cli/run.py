@@ -22,7 +22,7 @@ from failsim.history.jsonl import to_lines
 from failsim.json_types import JsonObject
 from failsim.report.availability.run import describe_availability
 from failsim.report.console.cluster_overview import ClusterOverview
-from failsim.report.console.scenario_result import show_scenario, show_scenario_summary, show_total
+from failsim.report.console.scenario_result import show_scenario, show_scenario_summary, show_total, summarize_briefly
 from failsim.report.console.summary import show_mark, show_notes
 from failsim.report.console.terminal import console, print_paragraph
 from failsim.report.figure_names import STORY_SUFFIXES
@@ -141,7 +141,7 @@ def run(
                 if shows_cluster:
                     ClusterOverview(scenario, console(), verbose=verbose).show(result.begin.policy)
                 if shows_cluster and _is_uneventful(verdicts[-1]):
-                    show_notes(summarize_run(verdicts[-1]), console(), verbose=verbose)
+                    show_notes(summarize_briefly(verdicts[-1]), console(), verbose=verbose)
                 elif several and not as_json:
                     show_scenario_summary(verdicts[-1], console())
 

@@ -79,7 +79,7 @@ def each_variant(command: Callable[..., int]) -> Callable[..., int]:
             raise SystemExit(code)
         document = click.get_current_context().meta.pop(_RESULT, {})
         result = MarkedResult(_PASSED[code], find_excuse(scenario, document.get("failures", ())))
-        if options.get("budget") and result.counted:
+        if "complete" in document and result.counted:
             timings = name_timings(is_complete=document.get("complete"), is_sampled="sampled" in document)
             result = result._replace(timings=timings)
         if result.passed or not is_one_of_several():

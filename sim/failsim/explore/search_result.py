@@ -32,6 +32,7 @@ class SearchResult(Frozen, ScenarioResult, kw_only=True, dict=True):
     """The assumptions that any run uses."""
 
     standard: Standard = Standard.EXPECTATIONS
+    """What counts against this result."""
 
     @property
     def undecided(self) -> tuple[str, ...]:

@@ -60,6 +60,7 @@ class ScenarioResult(Concluded):
 
     __slots__ = ()
     standard: Standard
+    """What counts against this result."""
 
     if TYPE_CHECKING:  # a field of a search, and a property of a run
 
@@ -102,6 +103,7 @@ class ScenarioResult(Concluded):
 
     @property
     def failing_warnings(self) -> ScenarioNotes:
+        """The warnings that fail this result."""
         match self.standard:
             case Standard.EXPECTATIONS:
                 return ()
@@ -142,6 +144,7 @@ class ScenarioResult(Concluded):
 
     @property
     def conclusion(self) -> Conclusion:
+        """The failures, the unresolved parts and the doubts that decide `passed`."""
         failures = self.failure_lines
         if failures or self.undecided or self.standard is Standard.EXPECTATIONS or self.only_detects_changes:
             return Conclusion(failures=failures, unresolved=self.undecided)

@@ -4,7 +4,7 @@ from collections.abc import Collection
 from typing import NamedTuple
 
 from failsim.history.fates import LOSSES
-from failsim.history.notes import UNCHECKED_LOSS
+from failsim.history.notes import UNCHECKED_LOSS, ScenarioNote
 from failsim.judge.failures.failure import Failure, Subject
 from failsim.judge.failures.stored_failures import get_failure
 from failsim.judge.shown_failures import (
@@ -37,6 +37,11 @@ class Headline(NamedTuple):
         return [line for line in self.others if not _is_told(verdict, get_failure(line))]
 
 
+def state_note(note: ScenarioNote) -> str:
+    """What a warning or an assumption says, without its label and its advice."""
+    return note.parts._replace(advice="", fix="").describe(labeled=False, brief=True)
+
+
 def _is_told(verdict: Verdict, failure: Failure) -> bool:
     return wants_survival(failure) and find_failing_write(verdict, failure) is not None
 
@@ -56,6 +61,9 @@ def build_headline(verdict: Verdict, failures: Collection[str]) -> Headline:
     others = tuple(line for line in lines if line != first)
     if get_failure(first).expected == (UNCHECKED_LOSS,) and (write := _find_unexpected_loss(verdict)):
         return Headline(state_write(verdict, write), failure=first, others=others)
+    warning = dict(zip(verdict.warning_lines, verdict.failing_warnings, strict=True)).get(first)
+    if warning and warning.parts.short:  # its details are listed as not analyzed
+        return Headline(state_note(warning).removesuffix("."), failure=first, others=others)
     if first != opening.failure or get_failure(first).subject is Subject.WRITES:  # a write has a story of its own
         return Headline(state_failure(first, verdict), failure=first, others=others)
     role = f"{opening.roles[0]}: " if get_failure(first).subject is Subject.EVENTS and opening.roles else ""

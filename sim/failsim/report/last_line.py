@@ -41,7 +41,7 @@ from failsim.registry import Win32
 from failsim.report.account import describe_failing_warnings
 from failsim.report.availability.run import summarize_availability
 from failsim.report.expected_failure import ONE_TIMING, SAMPLED, MarkedResult, count_results
-from failsim.report.headline import build_headline
+from failsim.report.headline import build_headline, state_note
 from failsim.report.picture.opening import describe_trigger
 from failsim.syntax.note_wording import Weight
 from failsim.syntax.sequences import distinct, has_instance
@@ -82,11 +82,14 @@ def summarize_scenario(verdict: Verdict) -> str:
         said = find_failing_write(verdict, get_failure(headline.failure))
         if count := count_expectations([headline.failure, *headline.list_untold(verdict)]) - 1:
             clauses.append(f"{format_count(count, 'other expectation')} {inflect(count, 'is', 'are')} not met")
+    writes = list(describe_writes(verdict, said))
+    leads_with_loss = verdict.loss_warnings and not unmet
+    clauses += writes if leads_with_loss else []
     clauses += describe_warnings(verdict.failing_warnings, told=(*verdict.loss_warnings, *verdict.outage_warnings))
     clauses += describe_unresolved(verdict.unresolved)
     if conclusion.unresolved and not (conclusion.failures or verdict.unresolved or verdict.diverged):
         clauses.append("not every timing was checked")
-    clauses += describe_writes(verdict, said)
+    clauses += [] if leads_with_loss else writes
     has_problem = any(note.weight is Weight.FAILURE for note in verdict.failing_warnings)
     is_about_outages = (not verdict.writes or expect.roles) and not has_problem
     if not unmet and (is_about_outages or verdict.outage_warnings):
@@ -110,11 +113,6 @@ def describe_warnings(failing: Iterable[ScenarioNote], told: Iterable[ScenarioNo
         yield format_count(len(problems) - 1, "other problem")
     if count := len(untold) - len(problems):
         yield describe_failing_warnings(count)
-
-
-def state_note(note: ScenarioNote) -> str:
-    """What a warning or an assumption says, without its label and its advice."""
-    return note.parts._replace(advice="", fix="").describe(labeled=False, brief=True)
 
 
 def state_doubts(doubts: Sequence[ScenarioNote]) -> str:

@@ -228,8 +228,8 @@ def _list_untold(failing: Sequence[ScenarioNote], lines: Sequence[str]) -> list[
         note.code == UNCHECKED_OUTAGE or (note.code, note.key) == (UNCHECKED_LOSS, LOST_WRITE) for note in failing
     ]
     untold = [(note, line) for note, line, told in zip(failing, lines, is_told, strict=True) if not told]
-    is_stated = len(untold) == 1 and untold[0][0].weight is Weight.FAILURE
-    return [] if is_stated else [line for _, line in untold]
+    stated = next((note for note, _ in untold if note.weight is Weight.FAILURE), None)
+    return [line for note, line in untold if note is not stated]
 
 
 def _state_problems(lines: Iterable[str], runs: Sequence[Verdict]) -> tuple[str, ...]:
@@ -374,7 +374,10 @@ def summarize_search(
         reason = f"{'; '.join((*clauses, *describe_warnings(failing)))}."
 
     summary = Summary(document["passed"], reason, failures, tuple(_list_unresolved(document)), next_step=next_step)
-    summary = replace(summary, problems=_state_problems(failures, ()), is_sweep="seeds" in document)
+    lines = () if result is None else result.warning_lines
+    stated = [line for note, line in zip(failing, lines, strict=True) if note.weight is Weight.FAILURE][:1]
+    problems = _state_problems((line for line in failures if line not in stated), ())
+    summary = replace(summary, problems=problems, is_sweep="seeds" in document)
     summary = replace(summary, has_unexpected_loss=_has_loss(failing))
     notes = [*_list_search_notes(document), *(note for note in warnings if note not in failing)]
     summary = summary.with_notes(notes, distinct((*deciding, *(each for each in doubts if each.is_assumption))))
@@ -416,7 +419,9 @@ def add_summary(
     elif summary.passed is False and runs and runs[0].failed:
         summary = _lead_with_failure(summary, runs, document.get("bounds", {}))
     elif summary.passed is False and (loss := describe_unexpected_loss(document, runs)):
-        summary = replace(summary, reason=loss, problems=summary.problems if len(summary.problems) > 1 else ())
+        told = UNCHECKED_LOSS if any(run.loss_warnings for run in runs) else UNCHECKED_OUTAGE
+        others = [line for line in summary.failures if get_failure(line).expected != (told,)]
+        summary = replace(summary, reason=loss, problems=_state_problems(others, runs))
     elif summary.passed:
         summary = _lead_with_outcome(summary, document, scenario.expect, runs)
     summary = _label_regression_limits(summary, scenario.regression_keys)
@@ -442,7 +447,10 @@ def _lead_with_failure(summary: Summary, runs: Sequence[Verdict], bounds: Docume
     is_downtime = first.finding is Found.DOWNTIME
     if is_downtime and not when and (bounds.get("windows") or bounds.get("may")):
         when = ". Other timings may be worse"
-    summary = _lead_with(summary, headline.what + when, [line for line in summary.failures if line not in same], runs)
+    others = [line for line in summary.failures if line not in same]
+    if run.outage_warnings:  # the story of this run has the role that it leaves down
+        others = [line for line in others if get_failure(line).expected != (UNCHECKED_OUTAGE,)]
+    summary = _lead_with(summary, headline.what + when, others, runs)
     return replace(summary, causes=list_causes(run), next_step=suggest_next_step(run) or summary.next_step)
 
 

@@ -11,7 +11,6 @@ import failsim
 from failsim.cli import main
 from failsim.report.page import comparison
 from tests.library import ROOT, UNSAFE
-from tests.support.runs import run_once
 
 EDIT = str(ROOT / "scenarios" / "offline-edit.yaml")
 
@@ -50,7 +49,7 @@ def test_runs_are_compared(capsys: pytest.CaptureFixture[str], tmp_path: Path) -
     )
     assert (status, err) == (0, f"Wrote {file}\n")
     assert [line.partition(";")[0] for line in out.splitlines()] == ["overwrite: edit lost", "merge: edit kept"]
-    both = {policy: run_once(failsim.load(EDIT), policy=policy) for policy in ("overwrite", "merge")}
+    both = {policy: failsim.run(EDIT, policy=policy, check=False) for policy in ("overwrite", "merge")}
     assert file.read_text(encoding="ascii") == comparison(both)
 
 

@@ -128,10 +128,9 @@ def test_incomplete_check_shows_the_remaining_work(opened: Opened) -> None:
     assert "edit made no registry change in the timings checked" in text
 
 
-def test_no_success_is_claimed_without_expectations(opened: Opened) -> None:
+def test_a_check_passes_without_expectations(opened: Opened) -> None:
     there = opened(exploration(checked(expected=False), {}))
-    assert "has no expectations" in said(there, ".answer")
-    assert "PASS" not in there.locator("body").inner_text()
+    assert said(there, ".answer").startswith("PASS: no failure with any possible timing.")
 
 
 @pytest.mark.long

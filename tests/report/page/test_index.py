@@ -62,8 +62,8 @@ def test_index_lists_each_scenario_with_failures_first(opened: Opened) -> None:
     rows = [" ".join(text.split()) for text in there.locator("tbody tr").all_inner_texts()]
     assert rows[0].startswith("FAIL A manual edit made while the service is offline is lost Port = 8080 on NODE1")
     assert rows[0].endswith("md trace.json Print Group: 13 s")
-    assert rows[1].startswith("no expectations")
-    assert rows[2].startswith("PASS An edit made on the owner node")
+    assert rows[1].startswith("PASS An edit made on the owner node")
+    assert rows[2].startswith("PASS </script>")
 
 
 @pytest.mark.long
@@ -154,7 +154,7 @@ def test_index_executes_no_injected_code(opened: Opened) -> None:
     there = opened(lines())
     assert there.locator("img").count() == 0
     assert there.locator("script").count() == 2  # the picture's data, and the code
-    assert there.locator("tbody th > a").nth(1).inner_text() == escape_invisible(hostile().begin.scenario)
+    assert there.locator("tbody th > a").nth(2).inner_text() == escape_invisible(hostile().begin.scenario)
 
 
 @pytest.mark.long
