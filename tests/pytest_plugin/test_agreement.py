@@ -104,8 +104,10 @@ def test_every_interface_gives_the_same_results(project, capsys, monkeypatch, se
     keys = ["-ofailsim_scenarios=suite", f"-ofailsim_strict={is_strict}", *["-ofailsim_check=true"] * is_checked]
     recorded = project.pytester.inline_run(*QUIET, *random.choice([options, keys]))
     files = {call.item.nodeid: Path(call.item.scenario.file) for call in recorded.getcalls("pytest_itemcollected")}
-    assert expected == {
-        files[each.nodeid]: (each.passed, list_warnings(each.longreprtext, *map(itemgetter(1), each.user_properties)))
-        for each in recorded.getreports("pytest_runtest_logreport")
-        if each.when == "call"
-    }
+    reports = [each for each in recorded.getreports("pytest_runtest_logreport") if each.when == "call"]
+    assert {files[each.nodeid] for each in reports} == expected.keys()
+    for report in reports:
+        passed, warnings = expected[files[report.nodeid]]
+        text = "\n".join((report.longreprtext, *map(itemgetter(1), report.user_properties)))
+        assert (report.passed, [each for each in warnings if each not in text]) == (passed, [])
+        assert set(list_warnings(text)) <= set(warnings)

@@ -40,7 +40,7 @@ def render_results(last: Iterable[object], traceback: TracebackType | None) -> I
         values += map(frame.f_globals.get, frame.f_code.co_names)
         values += frame.f_locals.values()
     candidates = (each for value in (*values, *last) for each in _unpack(value))
-    found = {id(each): each for each in candidates if issubclass(type(each), get_args(Result))}
+    found = {_identify(each): each for each in candidates if issubclass(type(each), get_args(Result))}
     results = list(found.values())
     for result in [each for each in results if not each.passed][-MAX_RESULTS:] or results[-1:]:
         text = StringIO()
@@ -49,6 +49,11 @@ def render_results(last: Iterable[object], traceback: TracebackType | None) -> I
         except Exception as error:  # pytest must still report the test
             text.write(f"The result is not available: {error}")
         yield "failsim: result", text.getvalue()
+
+
+def _identify(result: Result) -> int:
+    """A run is shown once, although `as_strict` makes a copy."""
+    return id(result.history if isinstance(result, Run) else result)
 
 
 def _unpack(value: Any) -> Iterable[Any]:
