@@ -7,6 +7,7 @@ import subprocess
 import sys
 from pathlib import Path
 from types import SimpleNamespace
+from unittest.mock import Mock
 
 import pytest
 
@@ -229,7 +230,7 @@ def test_a_known_failure_whose_check_never_starts_is_inconclusive(monkeypatch, c
     result = call("report suite --check --within 60s --jobs 1 --format junit")
     assert (result.exit_code, "a.yaml: PASS" in result.stderr) == (3, True)
     assert "b.yaml::cluster: INCONCLUSIVE: only expected failures were found" in result.stderr
-    assert result.stdout.count("Raise --within, or give each test a smaller --budget") == 1
+    assert " ".join(result.stdout.split()).count("Raise --within, or give each test a smaller --budget") == 1
 
 
 @pytest.mark.long
@@ -299,5 +300,5 @@ def test_a_long_check_says_that_it_is_still_running(monkeypatch):
 
 def test_a_check_makes_only_the_searches_that_its_report_shows(monkeypatch):
     save(a=CRASH + "for_each: cluster\nexpect: {anomalies: []}\n")
-    monkeypatch.setattr("failsim.explore.check.run_availability_search", None)
+    monkeypatch.setattr("failsim.explore.check.run_availability_search", Mock(side_effect=AssertionError))
     assert call("report suite --check --format junit").exit_code == 0

@@ -11,15 +11,16 @@ from msgspec.structs import replace
 import failsim
 from failsim.cli.init import init
 from failsim.explore.parts.own import project
-from failsim.gate import scenario_tests, suite_parts
+from failsim.gate import suite_parts
 from failsim.gate.suite_parts import judge_test, share_parts
 from failsim.limits.time_limit import Limits
 from failsim.report.markdown import markdown
 from failsim.report.page import page
+from failsim.routes import runs
 from failsim.routes.tests import RunSettings
 
 MACHINES = ("VM1", "VM2", "VM3")
-STRICT, CHECK = RunSettings(strict=True), RunSettings(strict=True, check=True)
+STRICT, CHECK = RunSettings(strict=True, check=False), RunSettings(strict=True, check=True)
 PINNED = {"possible_owners": ["HV1"]}
 CRASH = """
 scenario: <role> fails over
@@ -44,7 +45,7 @@ expect:
 def _folder(tmp_path, monkeypatch):
     """Three roles count as a large cluster, and the suite has one file."""
     monkeypatch.chdir(tmp_path)
-    monkeypatch.setattr(scenario_tests, "_MAX_SEARCHED_ROLES", 1)
+    monkeypatch.setattr("failsim.routes.tests._MAX_SEARCHED_ROLES", 1)
     monkeypatch.setattr("failsim.gate.suite_update.read_templates", lambda _: {"crash.yaml": CRASH.encode()})
 
 
@@ -150,9 +151,9 @@ def test_a_wrong_part_is_no_pass(monkeypatch):
 @pytest.mark.parametrize("timing", [{}, {"resource_online": "20s"}], ids=["estimated", "stated"])
 def test_alike_tests_are_explained_once_with_their_own_names(settings, timing, monkeypatch):
     create_suite(**{vm: {"timing": timing} for vm in MACHINES})
-    estimated, estimate = [], failsim.api.estimate_slow_end
+    estimated, estimate = [], runs.estimate_slow_end
     monkeypatch.setattr(
-        failsim.api,
+        runs,
         "estimate_slow_end",
         lambda job, *more, **named: estimated.append(job) or estimate(job, *more, **named),
     )

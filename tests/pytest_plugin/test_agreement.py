@@ -95,19 +95,30 @@ def test_every_interface_gives_the_same_results(project, capsys, monkeypatch, se
     expected = {file: (passed is True, list_warnings(*warnings)) for file, (passed, warnings) in expected.items()}
     reported, out, err = called(capsys, "report", "suite", "--out", "out", "--format", "junit", *strict, *check)
     assert reported == code, out + err
-    assert expected == {
-        Path(suite.get("file")): (suite.get("failures") == suite.get("errors") == "0", list_warnings(*suite.itertext()))
-        for suite in ElementTree.parse("out/junit.xml").getroot()
-    }
+
+    def assert_agreement(found):
+        """`found`: by file, whether it passed, and its text. A warning that fails is stated as a failure."""
+        assert found.keys() == expected.keys()
+        for file, (passed, warnings) in expected.items():
+            has_passed, *texts = found[file]
+            assert (has_passed, [each for each in warnings if each not in "\n".join(texts)]) == (passed, [])
+            assert set(list_warnings(*texts)) <= set(warnings)
+
+    assert_agreement(
+        {
+            Path(suite.get("file")): (suite.get("failures") == suite.get("errors") == "0", *suite.itertext())
+            for suite in ElementTree.parse("out/junit.xml").getroot()
+        }
+    )
 
     options = ["suite", *(flag.replace("--", "--failsim-") for flag in strict + check)]
     keys = ["-ofailsim_scenarios=suite", f"-ofailsim_strict={is_strict}", *["-ofailsim_check=true"] * is_checked]
     recorded = project.pytester.inline_run(*QUIET, *random.choice([options, keys]))
     files = {call.item.nodeid: Path(call.item.scenario.file) for call in recorded.getcalls("pytest_itemcollected")}
-    reports = [each for each in recorded.getreports("pytest_runtest_logreport") if each.when == "call"]
-    assert {files[each.nodeid] for each in reports} == expected.keys()
-    for report in reports:
-        passed, warnings = expected[files[report.nodeid]]
-        text = "\n".join((report.longreprtext, *map(itemgetter(1), report.user_properties)))
-        assert (report.passed, [each for each in warnings if each not in text]) == (passed, [])
-        assert set(list_warnings(text)) <= set(warnings)
+    assert_agreement(
+        {
+            files[each.nodeid]: (each.passed, each.longreprtext, *map(itemgetter(1), each.user_properties))
+            for each in recorded.getreports("pytest_runtest_logreport")
+            if each.when == "call"
+        }
+    )

@@ -23,7 +23,8 @@ Choices = dict[str, int]
 class Verification(NamedTuple):
     """What CI finds in one test. It is plain data, so a worker can send it.
 
-    `is_sampled`: a proof exceeds the limit of work. `failures`: the names of all its failures, if a proof shows them.
+    `is_sampled`: a proof exceeds the limit of work, and a row may accept a sample instead.
+    `failures`: the names of all its failures, if a proof shows them.
     `timings` and `warnings`: the runs and the lines with which it fails unexpectedly.
     """
 
@@ -38,7 +39,7 @@ def verify_tests(tests: Sequence[Scenario], files: set[str], budget: int) -> dic
     searched = [replace(test, is_sampled=False) for test in tests]
     found = dict(_judge(searched, files, min(budget, DEFAULT_BUDGET)))
     sampled = {file for file, each in found.items() if each.is_sampled}
-    recorded = [replace(test, is_sampled=test.file in sampled and test.only_detects_changes) for test in tests]
+    recorded = [replace(test, is_sampled=test.file in sampled) for test in tests]
 
     for each_budget in sorted({DEFAULT_BUDGET, max(budget, DEFAULT_BUDGET)}):
         passing = {file for file in sampled if not (found[file].timings or found[file].warnings)}
@@ -61,7 +62,7 @@ def _summarize(test: Scenario, result: ReportedRun) -> Verification:
     check = result.check
     is_proved = check is not None and check.complete
     found = Verification(
-        is_sampled=check is not None and check.sampled,
+        is_sampled=check is not None and check.sampled and test.only_detects_changes,
         failures=frozenset(map(name_failure, result.all_failure_lines)) if is_proved else None,
     )
     if result.expected_failure or not result.failures:

@@ -375,7 +375,7 @@ class SuiteUpdate:
         needed: set[Row] = set()
         for _, _, test, _, _, verified in self._tests.values():
             rows = self._select_rows(test.role, test.name).sampled
-            if verified.is_sampled and test.is_generated and not rows:
+            if verified.is_sampled and not rows:
                 rows = [Row(test.role, Kind.UNTESTED, test.item, SAMPLED).with_reason(_SAMPLED_REASON)]
                 text = f"{test.item} is only sampled, because a proof takes too long"
                 self._change(None, rows[0], text, role=test.role, is_loss=test.role in self._earlier_roles)
