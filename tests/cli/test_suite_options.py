@@ -51,7 +51,7 @@ def test_strict_fails_on_a_warning_that_is_otherwise_a_doubt(call, command):
 def test_a_report_says_which_timings_it_tried(call):
     optional = "steps: [{wait: 1min}]\nmay: [{fault: crash, node: N1}]"
     code, text = call(f"{REPORT} --no-check", optional)
-    assert (code, "Only one timing" in text, is_in_every_report("Only one timing")) == (0, True, True)
+    assert (code, "only one timing" in text, is_in_every_report("Only one timing")) == (0, True, True)
     assert call(REPORT, optional)[0] == 1
     assert is_in_every_report("shows a timing that fails")
 

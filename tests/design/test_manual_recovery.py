@@ -160,7 +160,7 @@ def test_a_stated_limit_is_not_sampled():
 def test_a_suite_limits_the_groups_outage_when_its_instance_moves(tmp_path, monkeypatch):
     monkeypatch.chdir(tmp_path)
     (tmp_path / "cluster.yaml").write_text(json.dumps(build()), "utf-8")
-    output = CliRunner().invoke(main, ["init", "cluster.yaml", "--suite"]).output
+    output = CliRunner().invoke(main, ["init", "cluster.yaml", "--suite", "--no-check"]).output
     assert "No move is tested" not in output
     assert "(test: edit)" not in output
     assert "AG,outage,instance-patch-night," in Path(tmp_path, "scenarios/roles.csv").read_text("utf-8")

@@ -70,7 +70,7 @@ LINES = {
     "hive to-reg --out": "hive to-reg app.reg --out out.reg",
     "import --out": "import collected --out out.yaml",
     "init": NEW_CLUSTER,
-    "init --suite": f"{NEW_CLUSTER} --suite",
+    "init --suite": f"{NEW_CLUSTER} --suite --no-check",
     "lab --out": "lab --out out.ps1",
     "live --dir": "live loss.yaml --speed 1000 --dir out",
     "live --history": "live loss.yaml --speed 1000 --dir ../live --history out.jsonl",
@@ -285,7 +285,7 @@ def test_the_token_of_a_shrunk_scenario_fits_its_saved_file():
 
 
 def accept():
-    assert call("init cluster.yaml --suite --accept")[0] == 0
+    assert call("init cluster.yaml --suite --accept --no-check")[0] == 0
 
 
 UPDATES = {

@@ -110,7 +110,7 @@ COMMANDS = {
         "in --jobs 1 --json",
         "in --baseline in --jobs 1 --markdown",
     ],
-    "init": ["in --suite", f"out/guess.yaml --from change.ps1 {ARGUMENTS}"],
+    "init": ["in --suite --budget 2000", f"out/guess.yaml --from change.ps1 {ARGUMENTS}"],
 }
 WITHOUT_PRIVATE_INPUT = {"collector", "demo", "examples", "explain", "fidelity", "profile", "schema"}
 OTHERS = {

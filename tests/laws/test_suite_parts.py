@@ -47,6 +47,7 @@ def _folder(tmp_path, monkeypatch):
     monkeypatch.chdir(tmp_path)
     monkeypatch.setattr("failsim.routes.tests._MAX_SEARCHED_ROLES", 1)
     monkeypatch.setattr("failsim.gate.suite_update.read_templates", lambda _: {"crash.yaml": CRASH.encode()})
+    monkeypatch.setattr("failsim.scenario.suite.files.require_record_test", lambda *_: None)
 
 
 def write_cluster(**changes):

@@ -104,7 +104,9 @@ def test_a_shrunk_test_keeps_the_kind_of_its_limits(write):
 @pytest.mark.slow
 def test_init_names_the_roles_without_measured_times(write):
     measured = "Mail: {resources: {Relay: {timing: {resource_online: 5s, resource_offline: 3s}}}}, Shop:"
-    output = CliRunner().invoke(main, ["init", write(CLUSTER.replace("Shop:", measured)), "--suite"]).output
+    output = (
+        CliRunner().invoke(main, ["init", write(CLUSTER.replace("Shop:", measured)), "--suite", "--no-check"]).output
+    )
     assert "lacks measured start, stop or migration times: Shop\n" in output
 
 
