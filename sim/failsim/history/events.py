@@ -221,6 +221,11 @@ class Completed(Event, kw_only=True, tag="completed"):
     output: str
 
 
+EXPECTED = "expected "
+ON_NODE = "on "
+"""Parts of a `Mismatch`, and so of the stored format. `stored_failures` reads them."""
+
+
 class Mismatch(Frozen):
     """An unmet expectation. `subject` is its key under `expect`; it and `name` are empty for `fails: true`."""
 
@@ -231,7 +236,7 @@ class Mismatch(Frozen):
 
     @property
     def is_about_owner(self) -> bool:
-        return self.found.startswith("on ")  # the event has no field for this
+        return self.found.startswith(ON_NODE)  # the event has no field for this
 
 
 class Checked(Event, kw_only=True, tag="checked"):

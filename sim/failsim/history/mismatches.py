@@ -5,7 +5,7 @@ The driver uses it for an `expect` step, and the judge for the end of a run.
 
 from collections.abc import Iterator
 
-from failsim.history.events import Mismatch
+from failsim.history.events import EXPECTED, ON_NODE, Mismatch
 from failsim.history.expect import Expect, ExpectedResource, ExpectedValue
 from failsim.history.ledger import Ledger
 from failsim.history.service_state import ONLINE, ObservedState
@@ -27,13 +27,13 @@ def find_mismatches(ledger: Ledger, expect: Expect, *, in_step: bool) -> Iterato
             is_frozen = node in observed.frozen and observed.nodes[node] != "Down"
             state = "frozen" if is_frozen else observed.nodes[node]
             if state != wanted:
-                yield Mismatch("nodes", node, f"expected {wanted}", state)
+                yield Mismatch("nodes", node, EXPECTED + wanted, state)
 
     for expected in expect.registry:
         actual = ledger.place_of(expected.node, expected.key).value_at(expected.key, expected.name)
         if not (_is_as_expected(expected, actual) or _explain_masked(expected, actual)):
             name = "" if expected.name is None else f"\\{expected.name or '(default)'}"
-            expectation = f"{as_typed(expected.key)}{name}: expected {_format_expected(expected)}"
+            expectation = f"{as_typed(expected.key)}{name}: {EXPECTED}{_format_expected(expected)}"
             yield Mismatch("registry", expected.node, expectation, _format_actual(actual))
 
 
@@ -59,10 +59,10 @@ def _check_roles(observed: ObservedState, expect: Expect) -> Iterator[Mismatch]:
     for role, expected in expect.roles.items():
         wanted, other = ("online", "down") if expected.online else ("down", "online")
         if role not in observed.counting:
-            yield Mismatch("roles", role, f"expected {wanted}", "no such role")
+            yield Mismatch("roles", role, EXPECTED + wanted, "no such role")
         elif expected.online not in (None, observed.is_up(role)):
             found = "partly online" if observed.list_missing(role) else other
-            yield Mismatch("roles", role, f"expected {wanted}", found)
+            yield Mismatch("roles", role, EXPECTED + wanted, found)
 
 
 def _follow_roles(observed: ObservedState, expect: Expect) -> dict[str, ExpectedResource]:
@@ -82,13 +82,13 @@ def _check_resources(observed: ObservedState, expect: Expect, *, in_step: bool) 
     occupied = {observed.role_of[name] for name in observed.resources}
     for role in expect.roles:
         if role in expect.whole_roles and role not in occupied:
-            found[role, "empty"] = Mismatch("resources", role, "expected a role with resources", "none")
+            found[role, "empty"] = Mismatch("resources", role, f"{EXPECTED}a role with resources", "none")
 
     for name, expected in _follow_roles(observed, expect).items():
         owners = (expected.node,) if isinstance(expected.node, str) else expected.node or ()
-        place = f"on {' or '.join(owners)}"
+        place = ON_NODE + " or ".join(owners)
         if name not in observed.resources:
-            found[name] = Mismatch("resources", name, f"expected {expected.state or place}", "no such resource")
+            found[name] = Mismatch("resources", name, f"{EXPECTED}{expected.state or place}", "no such resource")
             continue
 
         role = observed.role_of[name]
@@ -100,13 +100,13 @@ def _check_resources(observed: ObservedState, expect: Expect, *, in_step: bool) 
         state = observed.describe(name, must_serve=(in_step or role in expect.role_states) and not is_down)
         is_spare = is_implied and expected.state == ONLINE and observed.has_alternative(name)
         if expected.state not in (None, state) and not is_spare:
-            mismatch = Mismatch("resources", name, f"expected {expected.state}", state)
+            mismatch = Mismatch("resources", name, f"{EXPECTED}{expected.state}", state)
             found.setdefault((role, "state") if is_implied else name, mismatch)
 
         if owners and node not in owners:
             subject = ("roles", role) if role in expect.roles else ("resources", name)
             named = subject if in_step else ("resources", name)  # golden verdicts name the role's first resource
-            found.setdefault((subject, place), Mismatch(*named, f"expected {place}", f"on {node}"))
+            found.setdefault((subject, place), Mismatch(*named, EXPECTED + place, ON_NODE + node))
     yield from found.values()
 
 

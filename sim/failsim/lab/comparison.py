@@ -18,9 +18,10 @@ from failsim.cluster.plan import ClusterPlan
 from failsim.lab.experiments import EXPERIMENTS, RACE, RESTORE_CONTROL, build_scenario, simulate
 from failsim.lab.results import Results
 
+NOT_CONTRADICTED = "not contradicted"
 ENDINGS = {
     "confirmed": "as predicted",
-    "not contradicted": "as predicted, but this is not proof",
+    NOT_CONTRADICTED: "as predicted, but this is not proof",
     "differs": "contrary to the prediction",
 }
 
@@ -132,7 +133,7 @@ class Comparison:
             or self._find_doubt(name)
             or ("tests" in experiment and any(self._find_changes([name, *evidence], experiment["tests"])))
         )
-        return predicted, observed, "not contradicted" if is_doubtful else "confirmed"
+        return predicted, observed, NOT_CONTRADICTED if is_doubtful else "confirmed"
 
 
 def _describe_losses(possible: set[str]) -> str:

@@ -33,6 +33,7 @@ EXISTS = f"{QuestionKind.EXISTS}/"
 FAILOVER = "failover"
 INITIAL = f"{QuestionKind.INITIAL}/"
 ROLE = "role "
+HAS_STATE = " is "
 NO_HOLDER = "none"
 
 OTHERS = "others"
@@ -127,7 +128,7 @@ def with_owner(scenario: Scenario, role: str, node: str) -> Scenario:
 
 def _with_initial_state(plan: ClusterPlan, claim: str) -> ClusterPlan:
     """The plan in which a role, or a resource with its dependents, is not online. Raises ValueError."""
-    subject, _, state = claim.rpartition(" is ")
+    subject, _, state = claim.rpartition(HAS_STATE)
     if subject in plan.resources:
         stopped = (subject, *initial_cluster(plan).stopping_with(subject))
     elif group := plan.groups.get(subject.removeprefix(ROLE)):

@@ -9,7 +9,7 @@ from failsim.driver.core.pending_effects import RunningOperation
 from failsim.driver.core.world import EffectHandlers, InstantEnded, Listeners, World
 from failsim.driver.execution.completion import StepEffect
 from failsim.history.account import UNKNOWN_VALUE, WITNESS_RESOURCE, Entry, Location, Status
-from failsim.history.events import Checked, Mismatch
+from failsim.history.events import EXPECTED, Checked, Mismatch
 from failsim.history.expect import Expect
 from failsim.history.ledger import Ledger
 from failsim.history.mismatches import find_mismatches, list_undecided
@@ -50,7 +50,7 @@ def check_failure(world: World, index: int) -> None:
     has_failed = index in world.progress.failed
     world.progress.failed -= {index}
     if has_failed or world.ledger.facts.unanalyzed is None:
-        unmet = () if has_failed else (Mismatch("", "", "expected it to fail", "that it succeeded"),)
+        unmet = () if has_failed else (Mismatch("", "", f"{EXPECTED}it to fail", "that it succeeded"),)
         world.emit(Checked, None, step=index + 1, within=0.0, unmet=unmet)
 
 

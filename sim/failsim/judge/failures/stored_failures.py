@@ -9,7 +9,7 @@ from collections.abc import Iterable
 
 from msgspec.structs import replace
 
-from failsim.history.events import Mismatch
+from failsim.history.events import EXPECTED, ON_NODE, Mismatch
 from failsim.history.fates import Cause
 from failsim.judge.failures.failure import Failure, FailureLine, Subject
 from failsim.judge.failures.failure_wording import Found, Wanted
@@ -56,12 +56,12 @@ def get_failure(line: str) -> Failure:
 
 def read_mismatch(unmet: Mismatch, step: int = 0) -> Failure:
     """Return the failure for what a step, or else the end of the run, has found."""
-    *target, wanted = filter(None, re.split("(?:^|: )(?=expected )", unmet.expectation, maxsplit=1))
+    *target, wanted = filter(None, re.split(f"(?:^|: )(?={EXPECTED})", unmet.expectation, maxsplit=1))
     kind = Wanted.VALUE
-    expected = [wanted.removeprefix("expected ")]
-    if wanted.startswith("expected on "):
+    expected = [wanted.removeprefix(EXPECTED)]
+    if wanted.startswith(EXPECTED + ON_NODE):
         kind = Wanted.OWNER
-        expected = wanted.removeprefix("expected on ").split(" or ")
+        expected = wanted.removeprefix(EXPECTED + ON_NODE).split(" or ")
 
     subject = Subject(unmet.subject or Subject.STEPS)
     name = unmet.name
@@ -70,7 +70,7 @@ def read_mismatch(unmet: Mismatch, step: int = 0) -> Failure:
         name = f"step {step}"
         target = [*filter(None, (unmet.subject, unmet.name)), *target]
     finding = Found.OWNER if unmet.is_about_owner else Found.VALUE
-    found = unmet.found.removeprefix("on ")
+    found = unmet.found.removeprefix(ON_NODE)
     return Failure.of(
         subject, name, kind, finding, expected=tuple(expected), found=found, target=tuple(target), step=step
     )

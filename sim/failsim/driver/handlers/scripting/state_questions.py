@@ -49,7 +49,7 @@ from failsim.driver.handlers.scripting.start_failures import (
     list_failing_groups,
 )
 from failsim.history.questions import FAILS, NODE_EVENTS, SUCCEEDS, Question, QuestionKind
-from failsim.scenario.cases import ROLE
+from failsim.scenario.cases import HAS_STATE, ROLE
 from failsim.scenario.script_protocol import Execute, Inspect, Query
 
 MAX_POLLS = 600
@@ -100,12 +100,12 @@ def _list_initial_claims(world: World, shown: Collection[str]) -> Iterator[tuple
         if not any(world.plan.resources[name].checkpoints for name in group.resources):
             continue  # the state of this role cannot lose a change
         if role.lower() in shown:
-            yield f"{ROLE}{role} is {State.OFFLINE}", group.resources
+            yield f"{ROLE}{role}{HAS_STATE}{State.OFFLINE}", group.resources
         for name in group.resources:
             if name.lower() in shown:
-                yield f"{name} is {State.OFFLINE}", (name,)
+                yield f"{name}{HAS_STATE}{State.OFFLINE}", (name,)
             if _would_show_failure(world, shown, name):
-                yield f"{name} is {State.FAILED}", (name,)
+                yield f"{name}{HAS_STATE}{State.FAILED}", (name,)
 
 
 def _would_show_failure(world: World, shown: Collection[str], name: str) -> bool:
