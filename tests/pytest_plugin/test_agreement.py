@@ -101,8 +101,9 @@ def test_every_interface_gives_the_same_results(project, capsys, monkeypatch, se
         assert found.keys() == expected.keys()
         for file, (passed, warnings) in expected.items():
             has_passed, *texts = found[file]
-            assert (has_passed, [each for each in warnings if each not in "\n".join(texts)]) == (passed, [])
-            assert set(list_warnings(*texts)) <= set(warnings)
+            text = "\n".join(texts)
+            assert (has_passed, [each for each in warnings if each.rstrip(".") not in text]) == (passed, [])
+            assert set(list_warnings(text)) <= set(warnings)
 
     assert_agreement(
         {
