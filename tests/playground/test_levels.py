@@ -138,7 +138,7 @@ def test_the_download_of_a_solved_level_passes_in_every_timing(name):
 @pytest.mark.parametrize(
     ("name", "actions", "exit_code", "expected"),
     [
-        ("new-port", LEVELS["new-port"].solution, 0, "edit-1: Port = 8080 is LOST (offline-edit)\n"),
+        ("new-port", LEVELS["new-port"].solution, 0, "PASS: edit-1 is lost, as expected."),
         ("second-try", LEVELS["second-try"].solution, 0, "edit-1: Port = 8080 is KEPT\n"),
         ("storm", LEVELS["storm"].wrong[0], 1, "Port = 8080 is lost if step 2 (crash NODE1) comes"),
         ("storm", LEVELS["storm"].wrong[3], 1, "deletes Port on purpose"),
