@@ -27,6 +27,7 @@ from failsim.scenario.loader import NO_FILE, load_variants, loads, resolve_docum
 from failsim.scenario.loading.sites import load_sites
 from failsim.scenario.loading.source import Source
 from failsim.scenario.loading.steps import StepLoader
+from failsim.scenario.model import RECORDED_GAME
 from failsim.scenario.suite.subjects import OF_ROLE, list_roles
 from failsim.scenario.times import parse_time
 from failsim.syntax import yaml_writer
@@ -90,7 +91,7 @@ class OwnGame:
             verdict = self._simulate(steps)
             test, problem = measure_test(self._document, actions, steps, verdict, _list_warnings(verdict))
             title, file = name_test(self.path.stem, actions)
-            about = f"Recorded by 'failsim play'. Keep this file in the same folder as {self.path.name}."
+            about = f"{RECORDED_GAME} Keep this file in the same folder as {self.path.name}."
             if "check_timings" in test:
                 about += (
                     " This game has too many timings for a quick search, so failsim tries only one,"

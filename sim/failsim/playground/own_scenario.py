@@ -24,7 +24,7 @@ from failsim.report.picture.model import Picture
 from failsim.routes.runs import run_once
 from failsim.routes.tests import RunSettings, judge_scenario
 from failsim.scenario.loader import loads
-from failsim.scenario.model import Scenario
+from failsim.scenario.model import RECORDED_GAME, Scenario
 from failsim.scenario.times import format_time, parse_time
 from failsim.syntax import yaml_writer
 
@@ -115,7 +115,9 @@ def measure_test(
 def load_test(cluster: JsonObject, test: JsonObject) -> Scenario:
     accepted = cluster.get("accept_warnings", [])
     accepted = [*([accepted] if isinstance(accepted, str) else accepted), *test.get("accept_warnings", ())]
-    return loads(yaml_writer.write(cluster | without_empty(test | {"accept_warnings": accepted})))
+    return loads(
+        yaml_writer.write(cluster | without_empty(test | {"about": RECORDED_GAME, "accept_warnings": accepted}))
+    )
 
 
 def _list_checks(courses: Sequence[_Course], actions: Sequence[OwnAction]) -> Iterator[tuple[int, JsonObject]]:

@@ -258,6 +258,9 @@ class Step(Frozen, kw_only=True):
 
 ANY_NODE = "any"
 
+RECORDED_GAME = "Recorded by 'failsim play'."
+"""How `about` begins in a test that the playground has generated. Users store it, so never reword it."""
+
 DEFAULT_TITLE = "Cluster with nodes "
 """With the names of the nodes, the title of a scenario that states none."""
 
@@ -458,7 +461,8 @@ class Scenario(Frozen, kw_only=True, dict=True):
     @property
     def only_detects_changes(self) -> bool:
         """Whether it only compares the model with itself, as a generated test without an objective does."""
-        return self.is_generated and not (self.limits.objectives or self.limits.outage_objectives)
+        is_game = self.about.startswith(RECORDED_GAME) and self.has_regression_limits
+        return (self.is_generated or is_game) and not (self.limits.objectives or self.limits.outage_objectives)
 
     def as_regression_test(self) -> Scenario:
         """Return the scenario with its limits marked as regression limits, unless it states their kind."""
