@@ -26,7 +26,7 @@ from failsim.scenario.model import Scenario
 from tests import sizes
 from tests.explore.attack import ODD, made, scenario_seed
 from tests.support.disaster_recovery import add_disaster_recovery, has_distant_copy
-from tests.support.runs import run_once
+from tests.support.runs import check_expectations, run_once
 
 SECOND = 1_000_000
 STOP, START = {"do": "Stop-ClusterGroup Billing"}, {"do": "Start-ClusterGroup Billing"}
@@ -50,11 +50,11 @@ def limit(microseconds: int) -> dict[str, Any]:
 
 def worst_downtime(*steps: Any, **more: Any) -> int:
     """Return the bound of a check, after verifying that it passes as a limit and that one microsecond less fails."""
-    loose = failsim.check(scenario(*steps, expect=limit(3000 * SECOND), **more))
+    loose = check_expectations(scenario(*steps, expect=limit(3000 * SECOND), **more))
     assert loose.passed
     bound = loose.availability.downtime_bounds["Billing"]
-    assert failsim.check(scenario(*steps, expect=limit(bound), **more)).passed
-    tight = failsim.check(scenario(*steps, expect=limit(bound - 1), **more))
+    assert check_expectations(scenario(*steps, expect=limit(bound), **more)).passed
+    tight = check_expectations(scenario(*steps, expect=limit(bound - 1), **more))
     assert tight.passed is False
     run = failsim.replay(tight.counterexample)
     assert (run.availability.roles["Billing"].downtime, run.failures) == (bound, tight.failures)
@@ -124,7 +124,7 @@ def test_other_expectations_hold_for_every_timing_or_fail(expect: Any, passed: b
 def test_a_role_that_can_stay_down_has_a_reason_and_a_token() -> None:
     found = failsim.check(scenario({"at": "20s", "fault": "crash", "node": "B"}, CRASH | {"node": "C"}))
     role = found.availability.comes_back["Billing"]
-    assert (found.passed, role.always, found.availability.keeps_quorum.always) == (True, False, False)
+    assert (found.passed, role.always, found.availability.keeps_quorum.always) == (False, False, False)
     assert "quorum" in role.reason
     assert not failsim.replay(role.replay).availability.roles["Billing"].online
 

@@ -68,7 +68,7 @@ def test_run_says_that_the_tie_breaker_decided(tmp_path):
     crash = {"at": "30s", "fault": "crash", "node": "A"}
     file = tmp_path / "coin.yaml"
     file.write_text(json.dumps(scenario(crash, quorum={"model": "NodeMajority"}, expect={"quorum": "kept"})))
-    result = CliRunner().invoke(main, ["run", str(file)])
+    result = CliRunner().invoke(main, ["run", str(file), "--no-check"])
     said = " ".join(result.output.split())
     assert (result.exit_code, "tie-breaker" in said, "'failsim check'" in said) == (0, True, True)
     keeps_quorum = failsim.check(file).availability.keeps_quorum

@@ -143,12 +143,12 @@ MISTYPED = r"Set-ItemProperty HKLM:\SOFTWARE\Contoso\Order Port 81"
         ("Resume-ClusterNode NODE1", {}, []),
     ],
 )
-def test_an_unexpected_rejected_edit_is_a_warning(command, options, codes):
+def test_an_unexpected_rejected_edit_fails(command, options, codes):
     sim = failsim.Simulation(ORDERS)
     assert sim.do(command, **options).status == 1
-    for result in (sim.result(), run_once(failsim.loads(sim.to_yaml()))):
+    for result in (sim.result(), failsim.run(failsim.loads(sim.to_yaml()))):
         assert [warning.code for warning in result.all_warnings] == codes
-        assert result.passed is True
+        assert result.passed is (not codes)
         assert result.as_strict().passed is (not codes)
 
 
