@@ -20,7 +20,7 @@ from tests.support.runs import run_once
 
 
 def scenario(*lines: str) -> str:
-    return f"{BASE}steps:\n{''.join(map(step, lines))}"
+    return f"{BASE}accept_warnings: [ambiguous-input]\nsteps:\n{''.join(map(step, lines))}"
 
 
 def typed(*lines: str, profile: str = "nt4") -> list[tuple[events.Command, events.Completed | None]]:

@@ -93,7 +93,7 @@ def test_an_easy_failure_is_found_although_the_search_stops_at_once():
     may = [{"fault": "crash", "node": node} for node in "AB"]
     found = failsim.check(scenario(may=may, expect={"quorum": "kept"}), at_most=1)
     assert (found.passed, found.complete) == (False, False)
-    assert failsim.replay(found.counterexample).failures == tuple(found.failing)
+    assert failsim.replay(found.counterexample).unmet_lines == tuple(found.failing)
 
 
 def test_an_easy_loss_is_found_although_the_search_stops_at_once():
@@ -119,8 +119,7 @@ def test_check_reports_a_loss_without_a_label():
 
 
 @pytest.mark.parametrize("analyze", [run_once, failsim.check, lambda each: failsim.sweep(each, seeds=1, jobs=1)])
-def test_the_truth_of_a_result_warns(analyze):
+def test_a_result_is_true_only_if_it_passed(analyze):
     failing = analyze(scenario(expect={"quorum": "lost"}))
-    with pytest.warns(UserWarning, match=r"'\.passed'") as caught:
-        assert failing
-    assert (failing.passed, caught[0].filename) == (False, __file__)
+    assert (failing.passed, bool(failing)) == (False, False)
+    assert analyze(scenario(expect={"quorum": "kept"}))

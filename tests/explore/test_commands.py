@@ -31,6 +31,8 @@ def test_replay_prints_the_same_output_as_run(capsys: pytest.CaptureFixture[str]
     file = Path(WINDOW).as_posix()  # as a token stores it
     document, token = token_of(capsys, file, "--seed", "3", "--history", str(tmp_path / "one"))
     status, out, err = called(capsys, "replay", token, "--json", "--history", str(tmp_path / "two"))
+    for notes in (document["scenario_notes"], document["summary"]["shown"]):
+        notes[:] = [note for note in notes if note["code"] != "timings"]  # a token has no other timings
     assert (status, json.loads(out), err) == (
         0 if document["passed"] else 1,
         document,

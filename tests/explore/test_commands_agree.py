@@ -16,7 +16,7 @@ from failsim.scenario.model import Scenario
 from failsim.scripts.batch.state import ScriptFrame
 from failsim.scripts.runbook.disturbances.catalog import list_disturbances, with_disturbance
 from tests.support.baselines import run_baseline
-from tests.support.runs import run_once
+from tests.support.runs import check_expectations, run_once
 
 SECOND = 1_000_000
 WRITE = r"reg add HKLM\SOFTWARE\R /v V /t REG_DWORD /d 1 /f"
@@ -66,7 +66,7 @@ def test_the_position_in_a_batch_file_is_part_of_the_state() -> None:
 def test_the_duration_of_an_optional_fault_can_be_pinned() -> None:
     may = [{"fault": "crash", "node": "B", "for": between("1s", "2s")}]
     pinned = {"may/1/1": 1, "may/1/at/1": "5s", "for/step 2/1": "1500ms"}
-    assert failsim.check(make(EDIT, may=may, choices=pinned, expect=KEPT)).passed
+    assert check_expectations(make(EDIT, may=may, choices=pinned, expect=KEPT)).passed
 
 
 def test_a_pinned_order_need_not_exist_in_every_timing() -> None:
@@ -171,7 +171,9 @@ def test_a_new_time_is_that_of_the_write_and_not_of_its_script() -> None:
 
 def test_added_commands_leave_a_fault_its_duration() -> None:
     may = [{"fault": "quorum-slow", "by": "1s", "for": between("1s", "50s")}]
-    scenario = make(STOP, EDIT, may=may, choices={"may/1/1": 1, "for/step 3/1": "40s"})
+    scenario = make(
+        STOP, EDIT, may=may, choices={"may/1/1": 1, "for/step 3/1": "40s"}, accept_warnings=["ignored-setting"]
+    )
     original = run_baseline(scenario)
     run = RepeatableRun(scenario, original.verdict, original.taken, None, None)
     changed = LossCase(run, run.losses()[1]).apply(ScenarioChange(before=(START["do"],)), run.scenario)

@@ -45,7 +45,7 @@ def sweep(scenario):
 )
 def test_only_a_deciding_setting_is_reported(command, scenario, passed, keys):
     result = command(scenario)
-    assert (result.passed, [note.key for note in result.deciding]) == (passed, keys)
+    assert (result.meets_expectations, [note.key for note in result.deciding]) == (passed, keys)
 
 
 def test_a_review_names_the_failure_that_a_setting_decides():
@@ -119,7 +119,7 @@ def test_a_short_sample_does_not_hide_the_role_with_the_limit(monkeypatch, kind,
         "expect": {"roles": {f"On {role}": {"max_downtime": "29s"}}},
     }
     result = failsim.sweep(scenario, seeds=6, jobs=1)
-    assert result.passed
+    assert result.meets_expectations
     assert key in [note.key for note in result.deciding]
 
 

@@ -130,9 +130,9 @@ def test_blame_passes_only_what_a_run_passes(text: str, code: int, tmp_path: Pat
 
 def test_no_check_mark_is_printed_next_to_a_loss() -> None:
     steps = f"steps: [{{on: B, do: '{EDIT}', as: edit}}]\nexpect: {{resources: {{R: Online}}}}\n"
-    result = check(failsim.loads(QUICK + steps))
-    assert (result.passed, result.unjudged) == (True, ("edit",))
-    last_line = "WARNING: no failure with any possible timing, but edit is stranded, which 'expect:' does not cover.\n"
-    assert shown(result).endswith(last_line)
+    result = failsim.check(failsim.loads(QUICK + steps))
+    assert (result.passed, result.unjudged) == (False, ("edit",))
+    assert shown(result).splitlines()[-1].startswith("FAIL: ")
+    assert "✓" not in shown(result)
     safe = check(failsim.runbook("change.ps1", failsim.loads(QUICK), text=EDIT))
     assert shown(safe).endswith("PASS: no failure with any possible timing.\n")

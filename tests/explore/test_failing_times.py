@@ -66,7 +66,7 @@ def test_an_optional_fault_is_named_with_its_times():
 
 
 def test_a_tie_gets_an_example():
-    failures = failsim.check(failsim.loads(RACE.replace("{between: [10s, 15s]}", "10s"))).failures
+    failures = failsim.check(failsim.loads(RACE.replace("{between: [10s, 15s]}", "10s"))).unmet_lines
     assert [line.rpartition(", ")[2] for line in failures] == [
         "for example with the default timing",
         "for example if simultaneous events happen in a different order",

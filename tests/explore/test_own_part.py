@@ -8,6 +8,7 @@ import failsim
 from failsim.explore.parts import own
 from failsim.explore.parts.own import find_own_part, is_exact
 from tests.explore.with_and_without_parts import check_seed, compare
+from tests.support.runs import check_expectations
 
 CRASH, BOOT = ({"fault": kind, "node": "N1"} for kind in ("crash", "boot"))
 OTHER_CRASH = {"fault": "crash", "node": "N2"}
@@ -71,7 +72,7 @@ def test_roles_are_left_out_only_if_the_test_cannot_see_them(safe, change):
 def test_proof_does_not_grow_with_the_other_roles_and_claims_nothing_of_them():
     crowd = {name: group for number in range(12) for name, group in role(f"Other{number}").items()}
     crowd |= PLAIN | role("Bound", possible_owners=["N1"])
-    few, many = (failsim.check(load([CRASH], groups), details=False) for groups in (PLAIN, crowd))
+    few, many = (check_expectations(load([CRASH], groups), details=False) for groups in (PLAIN, crowd))
     assert (many.passed, many.hints.branches) == (True, few.hints.branches)
     assert [many.availability.comes_back[name].always for name in ("Web", "Other", "Bound")] == [True, None, False]
 

@@ -17,7 +17,7 @@ from tests.support.runs import run_once
 CRASH = {"at": "10s", "fault": "crash", "node": "A"}
 FAIL = {"at": "10s", "fault": "fail", "resource": "S"}
 ON_B, ONLINE = {"resources": {"S": {"node": "B"}}}, {"resources": {"S": "Online"}}
-FAILS = "in the order C, B, A, the check fails"
+FAILS = "In the order C, B, A, it fails."
 
 
 def build(step, expect, nodes="ABC", **fields):
@@ -33,7 +33,8 @@ def report(scenario, settings=RunSettings(check=True, strict=True)):  # noqa: B0
 
 
 def list_orders(result):
-    return [entry.why for entry in result.assumptions if entry.code == list_order.LIST_ORDER]
+    doubts = [FAILS for note in result.order_notes if FAILS in note.text]
+    return doubts + [entry.why for entry in result.assumptions if entry.code == list_order.LIST_ORDER]
 
 
 @pytest.mark.parametrize("is_in_suite", [False, True])
@@ -52,12 +53,13 @@ def test_all_commands_name_the_same_deciding_order(step, expect, nodes, orders, 
     reported = report(scenario)
     assert list_orders(checked) == list_orders(limited) == orders
     notes = [note.text for note in reported.deciding if note.key == list_order.LIST_ORDER]
-    assert notes == [f"Assumed: {list_order.NODE_IDS} ({order})" for order in orders]
-    assert checked.passed is limited.passed is reported.passed is (nodes == "ABC")
+    assert [order in note for order, note in zip(orders, notes, strict=True)] == [True] * len(orders)
+    assert checked.meets_expectations is limited.meets_expectations is (nodes == "ABC")
+    assert checked.passed is reported.passed is (None if FAILS in orders else nodes == "ABC")
 
 
 def test_a_report_shows_the_order_without_verbose():
-    assert any(FAILS in line for line in summarize_run(report(build(CRASH, ON_B))).list_notes())
+    assert FAILS in summarize_run(report(build(CRASH, ON_B))).reason
 
 
 def test_other_orders_cost_no_search_in_an_unchanged_suite_or_in_init(monkeypatch):

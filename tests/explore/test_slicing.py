@@ -46,8 +46,8 @@ def slices(monkeypatch: pytest.MonkeyPatch) -> list[set[str]]:
         return sliced
 
     monkeypatch.setattr("failsim.explore.checker.refinement.plan_slice", noted)
-    monkeypatch.setattr(checking, "run_availability_search", lambda *_: ())  # that search has no slice
-    monkeypatch.setattr(checking, "with_availability", lambda checked, *_: checked)
+    monkeypatch.setattr(checking, "run_availability_search", lambda *_, **__: ())  # that search has no slice
+    monkeypatch.setattr(checking, "with_availability", lambda checked, *_, **__: checked)
     return found
 
 

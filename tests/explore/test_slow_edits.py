@@ -17,7 +17,7 @@ ORDERS = ORDERS.role("Orders", **ROLE, timing={"resource_online": "15s"})
 WARNING = "is lost if Cluster Disk 1 takes 10 s to start, which you have not measured."
 
 ROUTES = {
-    "run": run_once,
+    "run": failsim.run,
     "check": failsim.check,
     "sweep": partial(failsim.sweep, seeds=5, jobs=1),
     "loss_map": lambda scenario: failsim.loss_map(scenario, "edit"),
@@ -35,7 +35,7 @@ def restart(low="53s", high="100s", cluster=ORDERS):
 def test_the_warning_names_the_duration_and_fails_a_strict_result(route):
     result = route(restart())
     (warning,) = result.all_warnings
-    assert (warning.code, result.passed, result.as_strict().passed) == ("unmeasured-duration", True, False)
+    assert (warning.code, result.passed, result.as_strict().passed) == ("unmeasured-duration", None, False)
     assert WARNING in warning.text
 
 

@@ -41,10 +41,10 @@ def test_a_range_separates_timers_from_starts():
     assert [(each.resource, each.timer) for each in found.unmeasured] == [("App", "resource_online")]
 
 
-@pytest.mark.parametrize("judge", [run_once, failsim.check, lambda each: failsim.sweep(each, seeds=2, jobs=1)])
+@pytest.mark.parametrize("judge", [failsim.run, failsim.check, lambda each: failsim.sweep(each, seeds=2, jobs=1)])
 def test_the_budget_is_the_longest_start_that_passes(judge):
     result = judge(build())
-    assert (result.passed, result.as_strict().passed, list_codes(result)) == (True, False, WARNING)
+    assert (result.passed, result.as_strict().passed, list_codes(result)) == (None, False, WARNING)
 
     budget = read_budget(result)
     assert judge(build(timing={"resource_online": f"{budget}s"})).as_strict().passed is True

@@ -24,7 +24,7 @@ calm = settings(deadline=None, max_examples=sizes.EXAMPLES, suppress_health_chec
 @calm
 @given(schedules(WINDOW))
 def test_generated_schedule_is_a_valid_run(schedule: Schedule) -> None:
-    again = run_once(WINDOW, choices=schedule)
+    again = failsim.run(WINDOW, choices=schedule)
     assert again.diverged is None
     assert to_lines(again.history) == to_lines(failsim.replay(schedule.replay).history)
     assert all(name in repr(schedule) for name in schedule)

@@ -209,8 +209,7 @@ def test_the_order_is_mentioned_if_a_step_changes_the_preferred_owners(kind):
         steps[0]["shell"] = "powershell"
     cluster = {"release": 2022, "nodes": list("ABC"), "groups": groups}
     checked = failsim.check({"cluster": cluster, "steps": steps, "expect": {"roles": {"G": {"node": "B"}}}})
-    assert checked.passed
-    assert "list-order" in [entry.code for entry in checked.assumptions]
+    assert (checked.passed, [doubt.key for doubt in checked.conclusion.doubts]) == (None, ["list-order"])
 
 
 @pytest.mark.parametrize(("node", "is_repeated"), [("A", True), ("C", False)])

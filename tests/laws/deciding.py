@@ -5,6 +5,7 @@ The oracle writes every alternative into the scenario's text and runs it. It doe
 
 import io
 import json
+import re
 from collections import Counter
 from collections.abc import Iterator
 from contextlib import redirect_stdout, suppress
@@ -145,12 +146,13 @@ def check_seed(seed: int, tmp_path: Path) -> Counter[str]:
     file = tmp_path / "random.yaml"
     file.write_text(json.dumps(document), encoding="utf-8")
     with redirect_stdout(io.StringIO()) as output, suppress(SystemExit):
-        main(["run", str(file), *([] if timing is None else ["--seed", str(timing)])])
+        main(["run", str(file), *(["--no-check"] if timing is None else ["--seed", str(timing)])])
     text = " ".join(output.getvalue().split())
 
     # A line about a default that a release has corrected names the setting with its former value.
     shown = {key for key, _ in alternatives if f"Set '{key}' under" in text or f"earlier result, set '{key}:" in text}
+    shown |= {key for key, _ in alternatives if re.search(rf"Add the real value [^.]*as in: [^.]*\b{key}: ", text)}
     if _answer(_state_slow_times(document), timing) != answer:
-        assert "'resource_online' and 'resource_offline' under" in text or "depends on unmeasured times" in text, text
+        assert re.search("'resource_offline' under|depends on unmeasured times|Measure the real times", text), text
     assert shown == deciding, f"{sorted(deciding)} decide, but {sorted(shown)} are shown: {json.dumps(document)}"
     return Counter([*sorted(deciding), *(["scenarios with a deciding assumption"] if deciding else [])])

@@ -100,7 +100,7 @@ def test_time_limit_without_check_in_the_api_and_the_configuration(call: Call) -
 
 def test_time_limit_ends_a_map(call: Call) -> None:
     code, out = call("", "check", "c.yaml", "--map", "port", "--within", "0s")
-    assert code == 3
+    assert code == 1  # a loss that nothing expects was found first
     assert "--within 0s was reached" in out
 
 

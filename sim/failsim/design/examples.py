@@ -19,6 +19,7 @@ from failsim.explore.runs.job import Job
 from failsim.explore.runs.outcome import QUORUM
 from failsim.explore.runs.rerun import RunResult, run_scenario
 from failsim.history.notes import ScenarioNote, ScenarioNotes
+from failsim.judge.result import Standard
 from failsim.judge.verdict import Verdict
 from failsim.scenario.loader import NO_FILE
 from failsim.scenario.loading.source import Source
@@ -110,7 +111,15 @@ def find_deciding_in(examples: Iterable[Example], margins: Margins, known: Seque
         skipped = {*known, *notes} if combination in margins else {HEARTBEATS.key, *known, *notes}
         scope = f" in one timing of '{combination}'"
         compare = partial(_compare_downtime, example, margins.get(combination, {}))
-        found = find_deciding(Job(scenario), [{}], only_run=run, skipped=skipped, scope=scope, compare_further=compare)
+        found = find_deciding(
+            Job(scenario),
+            [{}],
+            only_run=run,
+            skipped=skipped,
+            scope=scope,
+            compare_further=compare,
+            standard=Standard.EXPECTATIONS,
+        )
         notes |= {note.key: note for note in found}
     return tuple(notes.values())
 

@@ -67,6 +67,7 @@ def find_deciding(
     used: Iterable[ScenarioNote] = (),
     compare_further: Callable[[Scenario, Sequence[Verdict]], str] = lambda *_: "",
     check_again: Callable[[Scenario], str | None] = lambda _: None,
+    standard: Standard = Standard.FINDINGS,
 ) -> ScenarioNotes:
     """Return a note for each assumed setting that changes the result of these runs, of which failing ones come first.
 
@@ -74,14 +75,13 @@ def find_deciding(
     `used`: the assumptions of a search that passed. Those that its examples cannot test are returned too.
     `compare_further` receives a changed scenario whose runs have the same result, and describes any other effect.
     `check_again` describes a failure in any timing. It returns "" if every run passes, and None if it cannot tell.
+    `standard`: what counts against a run.
     """
     scenario = job.scenario
-    sources, stated = _run_examples(job, examples, only_run)
+    sources, stated = _run_examples(job, examples, only_run, standard)
 
     def repeat(changed: Scenario, until: int | None = job.until) -> list[Verdict]:
-        return [
-            Job(changed, job.policy, until).rerun(source).verdict().held_to(Standard.FINDINGS) for source in sources
-        ]
+        return [Job(changed, job.policy, until).rerun(source).verdict().held_to(standard) for source in sources]
 
     def compare(plan: ClusterPlan, until: int | None = job.until) -> Effect:
         if scenario.applications:
@@ -140,14 +140,14 @@ def _rank(run: Verdict) -> bool | None:
 
 
 def _run_examples(
-    job: Job, examples: Iterable[Timing], only_run: RunResult | None
+    job: Job, examples: Iterable[Timing], only_run: RunResult | None, standard: Standard
 ) -> tuple[list[ChoiceSource], list[Verdict]]:
     """Return the choices and the verdicts of the first examples, as many as are cheap to repeat."""
     sources = []
     stated = []
     for source in map(job.pin, islice(examples, MAX_EXAMPLES)):
         sources.append(source)
-        stated.append((only_run or job.rerun(source)).verdict().held_to(Standard.FINDINGS))
+        stated.append((only_run or job.rerun(source)).verdict().held_to(standard))
         if sum(len(run.history) for run in stated) >= MAX_EVENTS:
             break
     return sources, stated
