@@ -248,7 +248,7 @@ def _describe_failures(failed: Sequence[Outcome], *, is_explained: bool) -> Iter
 
 
 def _name_files(tests: Iterable[Outcome]) -> str:
-    return summarize_names(distinct(PureWindowsPath(split_variant(each.file)[0]).name for each in tests))
+    return summarize_names(distinct(PureWindowsPath(split_variant(each.file)[0]).stem for each in tests))
 
 
 def _advise(outcomes: Collection[Outcome], failed: Collection[Outcome]) -> Iterator[tuple[str, str]]:
