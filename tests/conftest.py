@@ -8,6 +8,8 @@ import signal
 import sys
 from collections import Counter
 from collections.abc import Generator, Iterator
+from contextlib import nullcontext
+from pathlib import Path
 from typing import TYPE_CHECKING
 
 import pytest
@@ -19,6 +21,7 @@ from failsim.explore.runs.executors import cpu_count
 from failsim.pytest_plugin.items import NOTED
 from tests.sizes import EXAMPLES, IS_LONG
 from tests.support.compilation import compile_share
+from tests.support.input_errors import GENERATING_FOLDERS, tolerate_unclear_input
 
 if TYPE_CHECKING:
     from playwright.sync_api import Browser
@@ -180,6 +183,13 @@ def keep_modules() -> Iterator[None]:
 
     with pytest.MonkeyPatch.context() as patch:
         patch.setattr(SysModulesSnapshot, "restore", keep_failsim)
+        yield
+
+
+@pytest.fixture(scope="module", autouse=True)
+def _generated_input(request: pytest.FixtureRequest) -> Iterator[None]:
+    is_generated = any(request.path.is_relative_to(Path(__file__).with_name(name)) for name in GENERATING_FOLDERS)
+    with tolerate_unclear_input() if is_generated else nullcontext():
         yield
 
 

@@ -55,6 +55,7 @@ def texts(result):
 
 FAILED = {"State": "Failed"}
 SQL = {"Type": "SQL Server", "Parameters": {"InstanceName": "A"}}
+CURRENT_FAULTS = "witness-not-online", "node-not-up", "sole-voter", "blocked-service"
 RISKY = {
     "no disk": ({"app": SQL}, "disk-dependency", "no disk or shared volume for G"),
     "failed witness": ({"witness": FAILED}, "witness-not-online", "W has failed"),
@@ -89,10 +90,10 @@ HEALTHY = {
 
 @pytest.mark.sampled(one_in=3)
 @pytest.mark.parametrize(("changes", "rule", "text"), RISKY.values(), ids=RISKY)
-def test_a_risk_is_reported_without_changing_the_exit_code(tmp_path, changes, rule, text):
+def test_a_risk_fails_only_if_it_is_a_current_fault(tmp_path, changes, rule, text):
     result = failsim.audit(write(tmp_path, **changes))
     assert text in texts(result)[rule]
-    assert result.exit_code == 0
+    assert result.exit_code == (1 if rule in CURRENT_FAULTS else 0)
     assert rule in [risk["rule"] for risk in result.to_json()["risks"]]
     assert text in render_audit_page(result)
 
@@ -105,7 +106,7 @@ def test_a_healthy_cluster_has_only_margins(tmp_path, changes):
 @pytest.mark.parametrize(
     ("options", "code", "found"),
     [
-        ([], 0, "1 current fault"),
+        ([], 1, "1 current fault (node-not-up)"),
         (["--strict"], 1, "1 current fault"),
         (["--strict", "--accept=node-not-up"], 3, "1 gap"),
     ],
@@ -114,7 +115,7 @@ def test_the_last_line_counts_current_faults(tmp_path, capsys, options, code, fo
     with pytest.raises(SystemExit) as ended:
         main(["audit", write(tmp_path, two={"State": "Paused"}), *options])
     assert ended.value.code == code
-    assert f"but the review found {found}" in capsys.readouterr().out.splitlines()[-1]
+    assert f": the review found {found}" in capsys.readouterr().out.splitlines()[-1]
 
 
 def test_registry_findings_stay_on_the_first_screen(tmp_path, capsys):
