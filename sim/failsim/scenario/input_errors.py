@@ -35,7 +35,7 @@ def reject_unclear_input(scenario: Scenario, file: str, *, is_variant: bool) -> 
 
 
 def describe_impossible_fault(key: str, why: str) -> str:
-    return f"'{key}' cannot occur {why}" + ("" if ";" in why else "; remove it")
+    return f"'{key}' cannot occur {why}. Correct the cluster, or remove this fault"
 
 
 def _weigh(warning: InputWarning, scenario: Scenario) -> Weight:
