@@ -76,3 +76,15 @@ def test_a_page_needs_steps_for_a_pass_but_no_expectations(builder, headline):
 def test_a_pass_names_a_loss_that_only_other_timings_have():
     done = CliRunner().invoke(main, ["run", str(ROOT / "scenarios" / "16-edit-during-restart.yaml")])
     assert done.stdout.endswith("PASS: Port = 8080 is kept in this timing, but may be lost, as expected.\n")
+
+
+def test_a_step_that_only_another_timing_rejects_says_so():
+    race = SHOP.steps(
+        do("Stop-ClusterGroup Shop", at={"between": ["10s", "70s"]}), do("Start-ClusterGroup Shop", at="60s")
+    )
+    result = run(race)
+    shown = {note.key for note in result.run.found_warnings}
+    marked = {note.key for note in result.failing_warnings if "in another timing" in note.text}
+    assert marked == {"step 1", "step 2"} - shown
+    assert len(marked) == 1
+    assert result.failing_warnings[0].key in shown

@@ -16,6 +16,7 @@ from failsim.explore.reruns.slow_end import needs_only_verdict
 from failsim.explore.runs.rerun import share_default_run
 from failsim.explore.runs.token import decode_token, encode_token
 from failsim.history.notes import (
+    REJECTED_COMMAND,
     TIMINGS,
     ScenarioNote,
     ScenarioNotes,
@@ -163,12 +164,24 @@ class ReportedRun(Run):
     @property
     def found_warnings(self) -> ScenarioNotes:
         own = self.run.found_warnings
-        return own if self.check is None else _merge_warnings(self.check.found_warnings, own)
+        return own if self.check is None else self._merge_warnings(self.check.found_warnings, own)
 
     @property
     def all_warnings(self) -> ScenarioNotes:
         own = self.run.all_warnings
-        return own if self.check is None else _merge_warnings(self.check.all_warnings, own)
+        return own if self.check is None else self._merge_warnings(self.check.all_warnings, own)
+
+    def _merge_warnings(self, checked: ScenarioNotes, own: ScenarioNotes) -> ScenarioNotes:
+        """A rejected step that the timeline of a failing run lacks comes last, and says so."""
+        codes = {(note.code, note.weight) for note in checked}  # a check can word the same warning differently
+        codes.add((NOT_REACHED, Weight.DOUBT))  # another timing may reach the command
+        merged = (*checked, *(note for note in own if (note.code, note.weight) not in codes))
+
+        shown = {note.key for note in own if note.code == REJECTED_COMMAND}
+        rejected = (note for note in checked if note.code == REJECTED_COMMAND and self.run.failures)
+        elsewhere = [note for note in rejected if note.key not in shown]
+        marked = (note.with_parts(place=f"{note.parts.place}, in another timing") for note in elsewhere)
+        return *(note for note in merged if note not in elsewhere), *marked
 
     @property
     def window(self) -> str:
@@ -234,12 +247,6 @@ class ReportedRun(Run):
 def with_shared_runs(scenario: Scenario) -> Scenario:
     """Return a copy that shares its default runs, so that a suite does not keep those of all its tests."""
     return share_default_run(replace(scenario))
-
-
-def _merge_warnings(checked: ScenarioNotes, own: ScenarioNotes) -> ScenarioNotes:
-    codes = {(warning.code, warning.weight) for warning in checked}  # a check can word the same warning differently
-    codes.add((NOT_REACHED, Weight.DOUBT))  # another timing may reach the command
-    return *checked, *(warning for warning in own if (warning.code, warning.weight) not in codes)
 
 
 def check_test(scenario: Scenario, settings: RunSettings, limits: Limits | None, progress: Progress | None) -> Check:
