@@ -112,7 +112,7 @@ def test_fixed_votes_lose_quorum_when_three_of_five_nodes_fail() -> None:
     assert fixed.resources["Spooler"]["state"] == "Offline"
     assert dynamic.resources["Spooler"] == {"state": "Online", "node": "NODE5"}
     votes = [each.nodes for each in dynamic.history if isinstance(each, events.Votes)]
-    assert votes == [("NODE2", "NODE3", "NODE5"), ("NODE5",)]
+    assert votes == [("NODE2", "NODE3", "NODE5"), ("NODE3", "NODE4", "NODE5"), ("NODE5",)]
 
 
 LEAVING = """
