@@ -69,7 +69,8 @@ def list_orders(scenario: Document) -> list[Document]:
 
 
 def find_note(checked: failsim.Check) -> str:
-    return next((entry.why for entry in checked.assumptions if entry.code == "list-order"), "")
+    doubt = "".join(note.parts.statement.rpartition(". ")[2] for note in checked.order_notes)
+    return next((entry.why for entry in checked.assumptions if entry.code == "list-order"), doubt)
 
 
 def compare_orders(seed: int, scenario: Document | None = None) -> str:
@@ -77,14 +78,14 @@ def compare_orders(seed: int, scenario: Document | None = None) -> str:
     scenario, *others = list_orders(scenario or next(filter(is_small, map(make_scenario, count(100 * seed)))))
     first, second = failsim.check(scenario), failsim.check(Random(seed).choice(others))
     notes = find_note(first), find_note(second)
-    if first.passed is None or second.passed is None:
+    if first.meets_expectations is None or second.meets_expectations is None:
         return "inconclusive"
-    if first.passed != second.passed:
+    if first.finds_no_failure != second.finds_no_failure:
         return "disclosed" if all(notes) else "silent"
     if any(notes):
-        is_needed = any(failsim.check(other).passed != first.passed for other in others)
+        is_needed = any(failsim.check(other).finds_no_failure != first.finds_no_failure for other in others)
         return "disclosed" if is_needed else f"needless note: {max(notes)}"
-    return "passes" if first.passed else "fails"
+    return "passes" if first.finds_no_failure else "fails"
 
 
 def check_seed(seed: int) -> Counter[str]:

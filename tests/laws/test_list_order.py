@@ -108,19 +108,20 @@ def test_a_majority_acts_whichever_node_is_cut_off():
 @pytest.mark.parametrize(
     ("nodes", "expect", "note"),
     [
-        ("ABC", {"resources": {"S": {"node": "B"}}}, "in the order C, B, A, the check fails"),
+        ("ABC", {"resources": {"S": {"node": "B"}}}, "In the order C, B, A, it fails."),
         ("ACB", {"resources": {"S": {"node": "B"}}}, "in the order B, C, A, the check passes"),
         ("ABC", {"roles": {"G": {"online": True}}}, ""),
     ],
 )
 def test_node_ids_are_mentioned_only_if_they_decide(nodes, expect, note):
     steps = [{"at": "10s", "fault": "crash", "node": "A"}]
-    assert find_note(failsim.check(scenario(nodes, steps, expect, {"preferred_owners": ["A"]}))) == note
+    checked = failsim.check(scenario(nodes, steps, expect, {"preferred_owners": ["A"]}))
+    assert find_note(checked) == note
 
 
 def test_the_first_owner_of_an_old_quorum_disk_is_mentioned():
     checked = failsim.check(scenario("AB", [split("A", "B")], STAYS, release="2003"))
-    assert (checked.passed, find_note(checked)) == (True, "in the order B, A, the check fails")
+    assert (checked.passed, find_note(checked)) == (None, "In the order B, A, it fails.")
 
 
 @pytest.mark.long

@@ -5,7 +5,6 @@ import random
 import pytest
 from msgspec.structs import replace
 
-import failsim
 from failsim.explore.check import check
 from failsim.explore.checker.roles import search as by_roles
 from failsim.explore.checker.search import ALL, DEFAULT_REDUCTIONS, Reduction
@@ -14,7 +13,7 @@ from failsim.judge.failures.failure_wording import Wanted
 from tests import sizes
 from tests.support.builder import fault, nodes, wait
 from tests.support.patch_nights import CRASH, night, search
-from tests.support.runs import run_once
+from tests.support.runs import check_expectations, run_once
 
 SECOND = 1_000_000
 LOOSE = {"max_outage": 9_000 * SECOND, "max_outages": 99}
@@ -40,7 +39,7 @@ def limit(scenario, **limits):
 )
 def test_a_run_and_a_check_agree(steps, limits, failure):
     scenario = ROLE.steps(*steps).expect(roles={"Role": limits})
-    for result in scenario.run(), failsim.check(scenario):
+    for result in scenario.run(), check_expectations(scenario):
         assert result.passed is (failure is None)
         assert list(result.failure_lines) == ([f"roles: Role: expected {failure}"] if failure else [])
 
