@@ -180,8 +180,7 @@ class ReportedRun(Run):
         shown = {note.key for note in own if note.code == REJECTED_COMMAND}
         rejected = (note for note in checked if note.code == REJECTED_COMMAND and self.run.failures)
         elsewhere = [note for note in rejected if note.key not in shown]
-        marked = (note.with_parts(place=f"{note.parts.place}, in another timing") for note in elsewhere)
-        return *(note for note in merged if note not in elsewhere), *marked
+        return *(note for note in merged if note not in elsewhere), *map(_place_elsewhere, elsewhere)
 
     @property
     def window(self) -> str:
@@ -247,6 +246,10 @@ class ReportedRun(Run):
 def with_shared_runs(scenario: Scenario) -> Scenario:
     """Return a copy that shares its default runs, so that a suite does not keep those of all its tests."""
     return share_default_run(replace(scenario))
+
+
+def _place_elsewhere(note: ScenarioNote) -> ScenarioNote:
+    return note.with_parts(place=", ".join(filter(None, (note.parts.place, "in another timing"))))
 
 
 def check_test(scenario: Scenario, settings: RunSettings, limits: Limits | None, progress: Progress | None) -> Check:
