@@ -1,6 +1,7 @@
 """Finds the roles that a run leaves down although nothing in its scenario says so."""
 
 from collections.abc import Callable, Iterator, Sequence
+from itertools import takewhile
 
 from failsim.history import events
 from failsim.history.events import AnyEvent
@@ -31,8 +32,10 @@ def list_unexpected_outages(
         if role.serves_clients or not role.outages:
             continue
         outage = role.outages[-1]
+        if _is_intended(outage) and not _is_restarted(history, monitor.begin, name, since=outage.start):
+            continue
         expectations = _list_expectations(history, monitor, since=outage.start)
-        if _is_intended(outage) or any(covers_outage(each, name, monitor.begin) for each in expectations):
+        if any(covers_outage(each, name, monitor.begin) for each in expectations):
             continue
         intended = f"If that is intended, add:  expect: {{roles: {{{name}: {{online: false}}}}}}"
         if not monitor.facts.is_recovering or outage.cause is OutageCause.RESTART_LIMIT:
@@ -53,10 +56,11 @@ def covers_outage(expect: Expect, role: str, begin: events.Begin) -> bool:
 
 
 def _list_expectations(history: Sequence[AnyEvent], monitor: Monitor, since: int) -> Iterator[Expect]:
-    """Yield the expectations for the end, and those of the steps that were checked during the outage."""
+    """Yield the expectations for the end, and those checked during the outage, after the last fault or change."""
     yield monitor.begin.expect
     by_step = monitor.run_setup.step_expectations
-    for checked in select_instances(events.Checked, history):
+    ending = takewhile(lambda event: not _is_action(history, event), reversed(history))
+    for checked in select_instances(events.Checked, ending):
         if checked.at >= since and checked.step in by_step:
             yield by_step[checked.step]
 
@@ -65,3 +69,24 @@ def _is_intended(outage: Outage) -> bool:
     """A command that stops a role, removes its resources or stops the cluster says that the role is to be down."""
     phrases = {part.kind for part in outage.parts}
     return outage.cause is OutageCause.TAKEN_OFFLINE or not phrases.isdisjoint((Phrase.TAKEN_OFFLINE, Phrase.EMPTIED))
+
+
+def _is_restarted(history: Sequence[AnyEvent], begin: events.Begin, role: str, since: int) -> bool:
+    """Whether each resource that a command has stopped was started again. Its dependents were not asked to stop."""
+    own = {name for name, resource in begin.resources.items() if resource.group == role}
+    is_started: dict[str, bool] = {}
+    for change in select_instances(events.ResourceState, history):
+        if change.at < since or change.resource not in own:
+            continue
+        if change.state == "OfflinePending" and _is_action(history, change):
+            is_started[change.resource] = False
+        elif change.state == "OnlinePending" and change.resource in is_started:
+            is_started[change.resource] = True
+    return bool(is_started) and all(is_started.values())
+
+
+def _is_action(history: Sequence[AnyEvent], event: AnyEvent) -> bool:
+    """Whether the event is a fault, or a change of state that a command has asked for."""
+    if isinstance(event, events.ResourceState | events.NodeState):
+        return any(isinstance(history[cause - 1], events.Command) for cause in event.because)  # ids count from 1
+    return isinstance(event, events.Fault)
