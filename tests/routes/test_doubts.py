@@ -5,7 +5,7 @@ import yaml
 
 import failsim
 from failsim.report.result_summary import summarize_run
-from tests.routes.rule_cases import CRASH, MOVE, SHOP, TIMES, edit, shop
+from tests.routes.rule_cases import CRASH, MOVE, RESTART, SHOP, TIMES, edit, shop
 from tests.support.builder import do, fault, nodes, wait
 
 ONLINE = {"Shop": {"online": True}}
@@ -82,3 +82,19 @@ def test_the_printed_line_resolves_the_doubt(draft, subject):
     assert len(summary.reason) < 200
     passed = subject != "release"  # the example is the release with which it fails
     assert failsim.run(add_line(draft, summary.next_step).load()).passed is passed
+
+
+EDIT_TIMES = {"between": ["1s", "100s"]}
+SOMETIMES = {
+    "lost": SHOP.steps(*RESTART, edit(at=EDIT_TIMES, as_="edit")),
+    "lost without a label": SHOP.steps(*RESTART, edit(at=EDIT_TIMES)),
+    "down": SHOP.steps(CRASH).having(may=[{"fault": "crash", "node": "B"}]),
+}
+
+
+@pytest.mark.parametrize("name", SOMETIMES)
+def test_the_printed_line_allows_every_timing(name):
+    run = failsim.run(SOMETIMES[name].load())
+    assert run.passed is False
+    labeled = SOMETIMES["lost" if name == "lost without a label" else name]
+    assert failsim.run(add_line(labeled, summarize_run(run).next_step).load()).passed is True

@@ -342,7 +342,9 @@ class Check(SearchResult, kw_only=True):
     @property
     def found_warnings(self) -> ScenarioNotes:
         fates = {label: writes.fates for label, writes in self.writes.items() if writes.has_label}
-        losses = list_unchecked_losses(self.scenario.expect, fates, self.unlabeled, self.uncertainty.disputed_labels)
+        by_step = {step: writes.fates for step, writes in self.writes.items() if not writes.has_label}
+        disputed = self.uncertainty.disputed_labels
+        losses = list_unchecked_losses(self.scenario.expect, fates, self.unlabeled, disputed, by_step)
         unused = list_unused_answers(self.scenario.origin.settings, self.questions) if self.schedules else ()
         return select_warnings(*self.scenario.search_notes, *self.run_warnings, *losses, *unused)
 

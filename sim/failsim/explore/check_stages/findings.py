@@ -9,6 +9,7 @@ from msgspec.structs import replace
 
 from failsim.explore.check_result import Check, CheckedOutcome, accept_sample
 from failsim.explore.check_stages.examples import make_example, replay_witnesses
+from failsim.explore.checker.availability import UNKNOWN
 from failsim.explore.checker.strategy import CheckJob
 from failsim.explore.reruns.idle import find_effective_steps, list_unapplied_choices
 from failsim.explore.runs.accounts import describe_unresolved
@@ -16,10 +17,18 @@ from failsim.explore.runs.nothing_checked import find_script_error, judge_only_c
 from failsim.explore.runs.rerun import RunResult, replay_recipe
 from failsim.explore.runs.token import decode_token
 from failsim.explore.samples import Samples
-from failsim.history.notes import INEFFECTIVE_FAULT, excuse_faults, select_assumptions, select_warnings
+from failsim.history.notes import (
+    INEFFECTIVE_FAULT,
+    ScenarioNote,
+    excuse_faults,
+    select_assumptions,
+    select_warnings,
+    suggest_acceptance,
+)
 from failsim.judge.findings.warnings import list_unreached
 from failsim.judge.result import Standard
 from failsim.judge.verdict import Verdict
+from failsim.syntax.note_wording import Weight
 from failsim.syntax.sequences import distinct
 
 
@@ -43,7 +52,7 @@ def with_warnings(checked: Check, work: CheckJob, default: RunResult) -> Check:
     # In another timing, a fault may have no effect only because an optional one came first.
     notes = excuse_faults(verdicts[0].scenario_notes, find_effective_steps(work, default))
     unapplied = list_unapplied_choices(chain([default], _list_samples(work)))
-    found = (note for verdict in verdicts for note in (*verdict.step_warnings, *verdict.outage_warnings))
+    found = (note for verdict in verdicts for note in (*verdict.step_warnings, *_list_outages(checked, verdict)))
     unreached = list_unreached(default.monitor, checked.not_reached)
     checked = replace(
         checked,
@@ -52,6 +61,14 @@ def with_warnings(checked: Check, work: CheckJob, default: RunResult) -> Check:
         run_warnings=(*select_warnings(*notes), *found, *checked.run_warnings, *unreached, *unapplied),
     )
     return replace(checked, warning_examples=_find_warning_examples(checked, work, runs))
+
+
+def _list_outages(checked: Check, run: Verdict) -> Iterator[ScenarioNote]:
+    """Yield a run's warnings about roles that stay down. `online: false` would fail a timing in which one returns."""
+    comes_back = checked.availability.comes_back if checked.availability else {}
+    for note in run.outage_warnings:
+        may_return = note.weight is Weight.FAILURE and comes_back.get(note.key, UNKNOWN).sometimes
+        yield note.with_parts(advice=suggest_acceptance(note.code)) if may_return else note
 
 
 def _rerun_examples(checked: Check, work: CheckJob) -> Iterator[RunResult]:

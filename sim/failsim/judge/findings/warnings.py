@@ -271,29 +271,42 @@ def describe_losses(fates: Mapping[str, Collection[str]]) -> dict[str, str]:
 
 
 def list_unchecked_losses(
-    expect: Expect, fates: Mapping[str, Collection[str]], unlabeled: Iterable[str] = (), disputed: Collection[str] = ()
+    expect: Expect,
+    fates: Mapping[str, Collection[str]],
+    unlabeled: Iterable[str] = (),
+    disputed: Collection[str] = (),
+    unlabeled_fates: Mapping[str, Collection[str]] = {},
 ) -> Iterator[ScenarioNote]:
     """Yield a warning for each loss that `expect:` does not cover. A rejected write has its own warning.
 
     `disputed`: the steps whose fate depends on checkpoints that are not known.
+    `unlabeled_fates`: by step, the fates in all timings, which the suggested expectation must allow.
     """
     if expect.changes is not None:
         return
     for label, loss in describe_losses(fates).items():
-        own = {Fate(part) for fate in fates[label] for part in fate.split("+")}
+        own = _split_fates(fates[label])
         if label not in expect.writes:
-            yield from _warn_of_loss(loss, own, label, is_disputed=label in disputed)
+            yield from _warn_of_loss(loss, own, own, label, is_disputed=label in disputed)
     for loss in unlabeled:
         # A loss without data has a stored format: sweep folders have only its line, which ends with the fate.
         fate = get_argument(loss, "fate") or next((each for each in Fate if loss.endswith(each)), Fate.LOST)
-        yield from _warn_of_loss(loss, {Fate(fate)}, "", is_disputed=get_argument(loss, "step") in disputed)
+        step = get_argument(loss, "step")
+        possible = _split_fates((fate, *unlabeled_fates.get(step, ())))
+        yield from _warn_of_loss(loss, {Fate(fate)}, possible, "", is_disputed=step in disputed)
 
 
-def _warn_of_loss(loss: str, fates: set[Fate], label: str, *, is_disputed: bool) -> Iterator[ScenarioNote]:
+def _split_fates(joined: Iterable[str]) -> set[Fate]:
+    return {Fate(part) for fate in joined for part in fate.split("+")}
+
+
+def _warn_of_loss(
+    loss: str, fates: set[Fate], possible: set[Fate], label: str, *, is_disputed: bool
+) -> Iterator[ScenarioNote]:
     losing = sorted(fate for fate in fates if not fate.survives and fate is not Fate.REJECTED)
     if not losing:
         return
-    allowed = sorted(fates)
+    allowed = sorted(possible)
     expected = allowed[0] if len(allowed) == 1 else f"[{', '.join(allowed)}]"
     advice = f"If this loss is intended, add:  expect: {{writes: {{{label or 'edit'}: {expected}}}}}"
     if not label:
