@@ -28,7 +28,11 @@ def list_unexpected_outages(
     if observed and all(map(observed.serves_clients, observed.counting)):
         return  # spares most runs the cost of explaining their outages
 
-    for name, role in derive_availability().roles.items():
+    availability = derive_availability()
+    if monitor.begin.expect.quorum == "lost" and any(loss.end is None for loss in availability.quorum_losses):
+        return
+
+    for name, role in availability.roles.items():
         if role.serves_clients or not role.outages:
             continue
         outage = role.outages[-1]
@@ -49,7 +53,7 @@ def list_unexpected_outages(
 def covers_outage(expect: Expect, role: str, begin: events.Begin) -> bool:
     """Return whether these expectations decide if the role may be down, either way."""
     limits = expect.roles.get(role)
-    if expect.quorum == "lost" or role in expect.role_states or (limits and not limits.accepts_outage):
+    if role in expect.role_states or (limits and not limits.accepts_outage):
         return True
     stopped = (name for name, each in expect.resources.items() if each.state not in (None, "Online"))
     return any(name in begin.resources and begin.resources[name].group == role for name in stopped)
