@@ -98,3 +98,9 @@ def test_the_printed_line_allows_every_timing(name):
     assert run.passed is False
     labeled = SOMETIMES["lost" if name == "lost without a label" else name]
     assert failsim.run(add_line(labeled, summarize_run(run).next_step).load()).passed is True
+
+
+def test_the_printed_line_quotes_a_name():
+    draft = nodes("A", release=2022, quorum="NodeMajority").role("Web, East", service="Site").steps(CRASH)
+    run = failsim.run(draft.load())
+    assert failsim.run(add_line(draft, summarize_run(run).next_step).load()).passed is True

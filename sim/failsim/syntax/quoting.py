@@ -1,4 +1,4 @@
-r"""Quoting for the commands that failsim suggests: for PowerShell, for cmd.exe, and for any shell.
+r"""Quoting for what failsim suggests: for PowerShell, for cmd.exe, for any shell, and for a scenario.
 
 Sources:  about_Quoting_Rules (typographic quotes count as quotes), about_Special_Characters, about_Parsing (arguments
           of native programs), "Parsing C command-line arguments" (fact 185), and the page of `cmd` (fact 186).
@@ -55,6 +55,11 @@ def quote_argument(word: str) -> str:
 def quote_path(path: str) -> str:
     """As `quote_argument`, for a path on this computer. Windows accepts forward slashes, and no shell changes them."""
     return quote_argument(path.replace(os.sep, "/"))
+
+
+def quote_yaml(name: str) -> str:
+    """Quote a name for a line to add to a scenario, if a comma or another character would change its meaning."""
+    return name if re.fullmatch(r"[A-Za-z][\w .()-]*", name) else "'" + name.replace("'", "''") + "'"
 
 
 def quote_powershell(text: str, *, double: bool = False, avoid: str = "", verbatim: bool = False) -> str:

@@ -40,6 +40,7 @@ from failsim.judge.findings.missed_limits import suggest_measuring
 from failsim.judge.wording import format_duration
 from failsim.registry import Value
 from failsim.scenario.model import Scenario
+from failsim.syntax.quoting import quote_yaml
 from failsim.syntax.sequences import distinct
 
 DURATION_KEYS = _TIMES, MIGRATION_TIME = "timing", "timing.live_migration"
@@ -144,7 +145,7 @@ def _list_hang_cures(plan: ClusterPlan, events: Iterable[AnyEvent]) -> Iterator[
             assumed,
             "'restart_ends_hang' under the resource",
             others,
-            _suggest(f"resources: {{{unstated[0].name}: {{restart_ends_hang: true}}}}", "to the role"),
+            _suggest(f"resources: {{{quote_yaml(unstated[0].name)}: {{restart_ends_hang: true}}}}", "to the role"),
         )
 
 
@@ -248,7 +249,8 @@ def _list_assumed_parameters(plan: ClusterPlan, seen: set[object]) -> Iterator[A
     if addresses and seen & _SILENT_FAULTS:
         values = {f"If it needs only {network}": Value.sz(network) for network in plan.client_networks}
         setting = _vary_parameter(plan, "parameters.Network", "{} needs every client network", addresses, values)
-        line = f"resources: {{{addresses[0]}: {{parameters: {{Network: {plan.client_networks[0]}}}}}}}"
+        first_network = quote_yaml(plan.client_networks[0])
+        line = f"resources: {{{quote_yaml(addresses[0])}: {{parameters: {{Network: {first_network}}}}}}}"
         yield replace(setting, remedy=_suggest(line, "to the role"))
 
 

@@ -1,6 +1,5 @@
 """The warning for the user's limits that hold as simulated, but not with slow starts, stops or live migrations."""
 
-import re
 from collections.abc import Mapping, Sequence
 from typing import NamedTuple
 
@@ -9,6 +8,7 @@ from failsim.history.notes import UNMEASURED_DURATION, ScenarioNote, make_warnin
 from failsim.judge.outages.estimate import DowntimeRange, Unmeasured
 from failsim.judge.outages.estimate_wording import format_range
 from failsim.judge.wording import format_count, format_duration, join_with_and
+from failsim.syntax.quoting import quote_yaml
 from failsim.syntax.sequences import distinct, group_by
 
 _MAX_NAMED = 4
@@ -72,8 +72,7 @@ def suggest_measuring(durations: Sequence[Unmeasured], length: int = 0) -> str:
     entries = []
     for name, own in by_resource.items():
         times = ", ".join(f"{each.timer}: {(length or each.usual) / 1e6:g}s" for each in own)
-        key = name if re.fullmatch(r"[A-Za-z][\w .()-]*", name) else "'" + name.replace("'", "''") + "'"
-        entries.append(f"{key}: {{timing: {{{times}}}}}")
+        entries.append(f"{quote_yaml(name)}: {{timing: {{{times}}}}}")
     return f"Measure the real times, and add them to the role, as in:  resources: {{{', '.join(entries)}}}"
 
 

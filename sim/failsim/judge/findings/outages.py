@@ -13,6 +13,7 @@ from failsim.judge.outages.availability import Availability
 from failsim.judge.outages.parts import Phrase
 from failsim.judge.tracking.monitor import Monitor
 from failsim.syntax.note_wording import Weight
+from failsim.syntax.quoting import quote_yaml
 from failsim.syntax.sequences import select_instances
 
 
@@ -41,7 +42,7 @@ def list_unexpected_outages(
         expectations = _list_expectations(history, monitor, since=outage.start)
         if any(covers_outage(each, name, monitor.begin) for each in expectations):
             continue
-        intended = f"If that is intended, add:  expect: {{roles: {{{name}: {{online: false}}}}}}"
+        intended = f"If that is intended, add:  expect: {{roles: {{{quote_yaml(name)}: {{online: false}}}}}}"
         if not monitor.facts.is_recovering or outage.cause is OutageCause.RESTART_LIMIT:
             yield make_warning(UNCHECKED_OUTAGE, name, f"{name} stays down.").with_parts(advice=intended)
         elif ending is Ending.STATED:
