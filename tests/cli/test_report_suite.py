@@ -299,6 +299,7 @@ def test_a_long_check_says_that_it_is_still_running(monkeypatch):
 
 
 def test_a_check_makes_only_the_searches_that_its_report_shows(monkeypatch):
-    save(a=CRASH + "for_each: cluster\nexpect: {anomalies: []}\n")
+    save(edit=CRASH + "table: roles.csv\nfor_each: cluster\nexpect: {anomalies: []}\n")  # a generated test's name
+    Path("suite/roles.csv").write_text("role,kind,item,value\n", "utf-8")
     monkeypatch.setattr("failsim.explore.check.run_availability_search", Mock(side_effect=AssertionError))
     assert call("report suite --check --format junit").exit_code == 0

@@ -66,6 +66,15 @@ def test_a_finding_has_its_weight(draft, passed, code):
     assert failsim.Verdict(from_lines(to_lines(run.history))).passed is passed
 
 
+@pytest.mark.parametrize("expect", [{}, {"expect": {"changes": "survive"}}])
+@pytest.mark.parametrize("second", ["steps", "may"])
+def test_a_test_for_each_role_must_not_leave_its_role_down(second, expect):
+    sections = {"steps": list(BOTH_DOWN)} if second == "steps" else {"steps": [CRASH], "may": [BOTH_DOWN[1]]}
+    (scenario,) = failsim.variants(text=SHOP.having(for_each="role", **sections, **expect).to_yaml())
+    run = failsim.run(scenario)
+    assert (run.passed, [note.code for note in run.failing_warnings]) == (False, ["unchecked-outage"])
+
+
 def test_a_note_fails_only_a_strict_result():
     scenario = ROWS["advice"][0].load()
     assert (failsim.run(scenario, strict=True).passed, failsim.check(scenario, strict=True).passed) == (False, False)

@@ -302,7 +302,7 @@ def _configure_ledger(world: World, scenario: Scenario) -> None:
 
 
 def choose_ending(scenario: Scenario, *, has_stated_end: bool = False) -> Ending:
-    if scenario.failure_rates or scenario.is_in_suite or scenario.case is not None:
+    if scenario.failure_rates or scenario.leaves_out_roles or scenario.case is not None:
         return Ending.UNJUDGED
     if scenario.recorded:
         return Ending.RECORDED

@@ -263,7 +263,7 @@ def check_test(scenario: Scenario, settings: RunSettings, limits: Limits | None,
             at_most=settings.at_most or AT_MOST,
             stops_early=True,
             stops_at_failure=not settings.check,
-            only_expected=scenario.is_in_suite and scenario.expect.stated,  # the other roles have their own tests
+            only_expected=scenario.leaves_out_roles and scenario.expect.stated,
         )
     return checked.held_to(Standard.FINDINGS)
 

@@ -464,6 +464,11 @@ class Scenario(Frozen, kw_only=True, dict=True):
         is_game = self.about.startswith(RECORDED_GAME) and self.has_regression_limits
         return (self.is_generated or is_game) and not (self.limits.objectives or self.limits.outage_objectives)
 
+    @property
+    def leaves_out_roles(self) -> bool:
+        """Whether it leaves the roles of which it expects nothing to the other tests of its suite."""
+        return self.is_generated or (self.is_in_suite and bool(self.expect.roles))
+
     def as_regression_test(self) -> Scenario:
         """Return the scenario with its limits marked as regression limits, unless it states their kind."""
         has_role_limit = any(role.time_limits for role in self.expect.roles.values())
