@@ -107,6 +107,17 @@ def test_an_expected_failure_hides_no_longer_outage_in_another_timing(create):
     assert report()[0] == 0
 
 
+def test_a_limit_that_fits_stays_beside_an_expected_failure(create):
+    create(NO_WITNESS, "crash", options="--no-check")
+    text = TABLE.read_text("utf-8")
+    (row,) = (line for line in text.splitlines() if line.startswith("Shop,outage,crash,"))
+    seconds = int(row.split(",")[3].removesuffix("s"))
+    tightened = text.replace(row, f"Shop,outage,crash,{seconds - 1}s,")
+    TABLE.write_text(tightened, "utf-8")
+    call(f"{INIT} --accept --no-check")
+    assert ("Shop,fails,crash" in text, TABLE.read_text("utf-8")) == (True, tightened)
+
+
 def test_records_need_their_test(create):
     create(CLUSTER, "move", options="--no-check")
     Path("scenarios/configuration.yaml").rename("scenarios/settings.yaml")

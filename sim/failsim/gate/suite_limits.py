@@ -86,7 +86,8 @@ class RoleLimits(NamedTuple):
 class Measurement(NamedTuple):
     """The result of measuring a test. A role that never recovers has no `limits`.
 
-    `longest`: each role's longest outage, with its reason. `failures`: the lines with which `--strict` fails.
+    `longest`: each role's longest outage in the runs that its limits are for.
+    `failures`: the lines with which `--strict` fails.
     `timing_failures`: further lines, which only other timings have. `undecided`: why the test is inconclusive.
     `failed_run`: the first run that fails, which can have another timing or owner.
     `runs`: the runs with the stated owners.
@@ -165,17 +166,19 @@ def _measure(test: Test, whole: Scenario, scenario: Scenario, found: Verificatio
 
     runs = timings + elsewhere
     delay = 0 if test.name.name in _ONLY_ONE_ROLE else queue_time(whole.cluster, part)
+    longest: dict[str, Outage] = {}
     for name in test.limited:
         covered = [each for each in runs if not fails_anyway(name, each.failure_lines)]
+        if outages := [outage for each in covered for outage in each.outages[name]]:
+            longest[name] = max(outages, key=lambda outage: outage.length)
         if any(each.availability.roles[name].serves_clients for each in covered):
             limits[name] = _compute_limits(name, covered, delay, _count_moves(test, part))
 
     lines = distinct((*(line for each in timings for line in each.failure_lines), *found.warnings))
     known = set(map(name_failure, result.failure_lines))
-    outages = {name: [outage for each in runs for outage in each.outages[name]] for name in test.limited}
     return Measurement(
         limits,
-        {name: max(each, key=lambda outage: outage.length) for name, each in outages.items() if each},
+        longest,
         result.failure_lines,
         tuple(line for line in lines if name_failure(line) not in known),
         () if result.failures else tuple(result.reasons),
