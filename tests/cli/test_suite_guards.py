@@ -129,9 +129,10 @@ def test_records_need_their_test(create):
     assert report("--no-check")[0] == 0
 
 
-def test_a_table_without_rows_is_refused_beside_a_lock(create):
+@pytest.mark.parametrize("rest", ["", ",default,max_downtime,10min,\n"])
+def test_a_table_without_rows_is_refused_beside_a_lock(create, rest):
     create(CLUSTER)
-    TABLE.write_text("role,kind,item,value,comment\n", "utf-8")
+    TABLE.write_text(f"role,kind,item,value,comment\n{rest}", "utf-8")
     code, text = report()
     assert (code, "the table has no rows" in text, call(INIT).exit_code) == (2, True, 2)
     call(f"{INIT} --accept")

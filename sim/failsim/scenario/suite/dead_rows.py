@@ -60,9 +60,10 @@ def list_idle_rows(folder: Path | None, table: Table, plan: ClusterPlan) -> Iter
 
 
 def require_rows(table: Table, cluster: str) -> None:
-    """Reject a table that has lost all its rows. `cluster`: its file, for the advice. Raises ScenarioError."""
-    if not any(table) and (table.folder / LOCK_FILE).is_file():
-        problem = f"the table has no rows, although {LOCK_FILE} shows an accepted suite"
+    """Reject a table that has lost all its tests and records. `cluster`: for the advice. Raises ScenarioError."""
+    is_empty = all(row.kind in (Kind.DEFAULT, Kind.OBJECTIVE) for row in table)
+    if is_empty and (table.folder / LOCK_FILE).is_file():
+        problem = f"the table has no rows of tests or settings, although {LOCK_FILE} shows an accepted suite"
         fix = f"restore it, or accept the cluster as it is: failsim init {quote_path(cluster)} --suite --accept"
         raise table.fail(DEFAULT_LIMIT, f"{problem}; {fix}")
 
