@@ -118,6 +118,13 @@ def test_a_limit_that_fits_stays_beside_an_expected_failure(create):
     assert ("Shop,fails,crash" in text, TABLE.read_text("utf-8")) == (True, tightened)
 
 
+def test_junit_counts_only_the_proofs_of_tests_that_pass(create):
+    create(CLUSTER, "move", options="--no-check")
+    add_row("Shop,outage,*,1s,")
+    assert report()[0] == 1
+    assert "<!--2 proved for every timing-->" in Path("failsim-reports/junit.xml").read_text("utf-8")
+
+
 def test_records_need_their_test(create):
     create(CLUSTER, "move", options="--no-check")
     Path("scenarios/configuration.yaml").rename("scenarios/settings.yaml")

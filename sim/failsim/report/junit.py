@@ -72,7 +72,7 @@ def _add_error(case: ElementTree.Element, kind: str, lines: Sequence[str]) -> No
 def serialize_suites(suites: Sequence[ElementTree.Element]) -> str:
     """Return the document that contains these test suites and their totals."""
     root = ElementTree.Element("testsuites", name="failsim")
-    timings = [each.attrib["value"] for suite in suites for each in suite.iterfind("*/property[@name='timings']")]
+    timings = list(map(_get_passed_timings, suites))
     root.extend(map(ElementTree.Comment, count_proofs(timings)))  # the schema has no other place for a total
     root.extend(suites)
     for total in ("tests", "failures", "errors"):
@@ -80,6 +80,13 @@ def serialize_suites(suites: Sequence[ElementTree.Element]) -> str:
     ElementTree.indent(root)
     written = ElementTree.tostring(root, encoding="unicode")
     return f"{HEADER}\n{written}\n"
+
+
+def _get_passed_timings(suite: ElementTree.Element) -> str:
+    """Return how the timings were covered; empty if the test failed or has no result."""
+    timings = suite.find("*/property[@name='timings']")
+    has_passed = suite.get("failures", "0") == suite.get("errors", "0") == "0"
+    return timings.attrib["value"] if has_passed and timings is not None else ""
 
 
 def build_suite(verdict: Verdict) -> ElementTree.Element:
