@@ -11,6 +11,11 @@ from tests.support.input_errors import list_errors
 MAJORITY = shop(quorum="NodeMajority")
 REFUSED = do("Remove-ClusterCheckpoint -ResourceName Till -CheckpointName SOFTWARE\\Absent -Force")
 BOTH_DOWN = CRASH, fault("crash", "B")
+BRIEFLY_DOWN = fault("crash", "A", at="1min", for_="1min"), fault("crash", "B", at="1min", for_="1min")
+IS_DOWN = {"expect": {"roles": {"Shop": {"online": False}}}}
+WITH_DISK = SHOP.role("Shop", service="Till", disks=["Data"])
+STOP_DISK = "Stop-ClusterResource Data"
+START_DISK = "Start-ClusterResource Data"
 UNKNOWN = {"script": "Repair-Everything -Force"}
 GROUP = SHOP.resource("Pay", "Pay", type="SQL Server Availability Group")
 HANG = fault("hang", "B", resource="Till")
@@ -27,6 +32,17 @@ ROWS = {
     "left down": (SHOP.steps(*BOTH_DOWN), False, "unchecked-outage"),
     "expected down": (SHOP.steps(*BOTH_DOWN).expect(roles={"Shop": {"online": False}}), True, ""),
     "stopped": (SHOP.steps(STOP), True, ""),
+    "dependent left offline": (WITH_DISK.steps(STOP_DISK, START_DISK), False, "unchecked-outage"),
+    "only the disk started": (WITH_DISK.steps("Stop-ClusterResource Till", STOP_DISK, START_DISK), True, ""),
+    "down after its start": (SHOP.steps(STOP, f"{START} -Wait 0", *BOTH_DOWN), False, "unchecked-outage"),
+    "expected down in a last step": (SHOP.steps(*BOTH_DOWN, IS_DOWN), True, ""),
+    "down after its expectation": (SHOP.steps(CRASH, IS_DOWN, fault("crash", "B")), False, "unchecked-outage"),
+    "down without quorum": (SHOP.steps(*BOTH_DOWN).expect(quorum="lost"), True, ""),
+    "down after quorum returns": (
+        WITH_DISK.steps(fault("unavailable", resource="Data"), *BRIEFLY_DOWN).expect(quorum="lost"),
+        False,
+        "unchecked-outage",
+    ),
     "down at until": (SHOP.steps(*BOTH_DOWN).having(until="10min"), False, "unchecked-outage"),
     "until in a failover": (SHOP.steps(CRASH).having(until="5s"), None, "unchecked-outage"),
     "refused": (SHOP.steps(REFUSED), False, "rejected"),
