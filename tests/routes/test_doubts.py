@@ -84,7 +84,7 @@ def test_the_printed_line_resolves_the_doubt(draft, subject):
     assert failsim.run(add_line(draft, summary.next_step).load()).passed is passed
 
 
-EDIT_TIMES = {"between": ["1s", "100s"]}
+EDIT_TIMES = {"between": ["30s", "100s"]}
 SOMETIMES = {
     "lost": SHOP.steps(*RESTART, edit(at=EDIT_TIMES, as_="edit")),
     "lost without a label": SHOP.steps(*RESTART, edit(at=EDIT_TIMES)),

@@ -8,6 +8,7 @@ from typing import NamedTuple, Self
 
 from msgspec.structs import replace
 
+from failsim.cluster.profile import Window
 from failsim.driver.core.budget import DEFAULT_BUDGET, LIMIT_REACHED, skip_search, use_budget
 from failsim.explore.checker.search import AT_MOST, Progress
 from failsim.explore.reruns.list_order import LIST_ORDER
@@ -292,7 +293,7 @@ def judge_scenario(
     shown = run
     is_excused = not run.failures or find_excuse(scenario, run.failure_lines)
     is_covered = settings.covers(scenario) and run.diverged is None and not settings.unchecked
-    if is_covered and (is_excused or settings.check):
+    if is_covered and (is_excused or settings.check or _may_be_intended(scenario, run)):
         checked = check_test(scenario, settings, limits, progress) if proof is None else proof
         if is_excused and (token := _find_other_failure(scenario, run, checked)):
             shown = replay_run(decode_token(token, scenario), scenario).held_to(Standard.FINDINGS)
@@ -310,6 +311,13 @@ def judge_scenario(
     elif checked is not None:
         reported.timings = name_timings(is_complete=checked.complete, is_sampled=checked.sampled)
     return reported
+
+
+def _may_be_intended(scenario: Scenario, run: Run) -> bool:
+    """Whether it fails only by a loss or outage, for which the line to add must also allow the stated other timings."""
+    has_range = any(isinstance(step.span, Window) and step.span.low < step.span.high for step in scenario.steps)
+    has_finding = run.loss_warnings or run.outage_warnings
+    return bool((has_range or scenario.may) and has_finding and not run.unmet_lines)
 
 
 def _find_other_failure(scenario: Scenario, run: Run, checked: Check) -> str | None:
