@@ -131,7 +131,7 @@ WRONG_PASSES = {
         expect: {changes: survive}
         """,
         FAIL,
-        "is lost",
+        "found lost",
     ),
     "a script step that costs the quorum, with cases: all": Run(
         """
