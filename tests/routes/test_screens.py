@@ -88,3 +88,18 @@ def test_a_step_that_only_another_timing_rejects_says_so():
     assert marked == {"step 1", "step 2"} - shown
     assert len(marked) == 1
     assert result.failing_warnings[0].key in shown
+
+
+@pytest.mark.slow
+def test_a_rejection_that_an_unfinished_search_finds_is_not_called_no_failure(tmp_path):
+    file = tmp_path / "big.yaml"
+    file.write_text(
+        "cluster: {release: 2022, nodes: [A, B, C, D, E], quorum: NodeMajority, roles: {Web: {service: W}}}\n"
+        "steps: [{at: 20s, do: Move-ClusterGroup Web}]\n"
+        "may: [{fault: crash, node: any, at_most: 2, for: 2min}]\n",
+        encoding="utf-8",
+    )
+    result = failsim.run(file)
+    assert result.passed is False
+    assert not any("no failure" in reason for reason in result.reasons)
+    assert result.is_other_timing or "in another timing" in result.reasons[0]

@@ -159,6 +159,8 @@ class ReportedRun(Run):
             return *self.run.undecided, f"no failure in one timing, but {self._unchecked}"
         if self.run.undecided or self.check is None or self.check.meets_expectations is not None:
             return self.run.undecided
+        if self.check.failure_lines:  # a finding fails it, so the rest of the search does not matter
+            return ()
         incomplete = f"no failure in {self.check.schedules:,} timings, but the check is incomplete"
         return ": ".join((incomplete, *self.check.left[:1])), *self.check.left[1:]
 
@@ -173,14 +175,13 @@ class ReportedRun(Run):
         return own if self.check is None else self._merge_warnings(self.check.all_warnings, own)
 
     def _merge_warnings(self, checked: ScenarioNotes, own: ScenarioNotes) -> ScenarioNotes:
-        """A rejected step that the timeline of a failing run lacks comes last, and says so."""
+        """A rejected step that the timeline lacks comes last, and says so."""
         codes = {(note.code, note.weight) for note in checked}  # a check can word the same warning differently
         codes.add((NOT_REACHED, Weight.DOUBT))  # another timing may reach the command
         merged = (*checked, *(note for note in own if (note.code, note.weight) not in codes))
 
         shown = {note.key for note in own if note.code == REJECTED_COMMAND}
-        rejected = (note for note in checked if note.code == REJECTED_COMMAND and self.run.failures)
-        elsewhere = [note for note in rejected if note.key not in shown]
+        elsewhere = [note for note in checked if note.code == REJECTED_COMMAND and note.key not in shown]
         return *(note for note in merged if note not in elsewhere), *map(_place_elsewhere, elsewhere)
 
     @property
