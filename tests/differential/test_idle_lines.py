@@ -90,14 +90,10 @@ def test_a_null_name_does_not_set_the_default_value() -> None:
     assert not result.verdict.writes
 
 
-@pytest.mark.parametrize("start", ["C:\\> ", "@echo off\n"])
+@pytest.mark.parametrize("start", ["C:\\> ", "@echo off\n", "C:\\> cluster group\n"])
 def test_single_quotes_do_not_quote_in_cmd(start: str) -> None:
     found = answer("change.txt", f"{start}net stop 'Billing Service'\n{EDIT}")
     assert found.startswith("unexpected argument 'Service''")
-
-
-def test_single_quotes_are_inconclusive_after_a_line_with_the_prompt_of_cmd() -> None:
-    assert answer("change.txt", f"C:\\> cluster group\nnet stop 'Billing Service'\n{EDIT}").passed is None
 
 
 def test_a_typing_error_is_still_reported_with_its_location() -> None:

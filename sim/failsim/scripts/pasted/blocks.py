@@ -80,7 +80,8 @@ def split_into_blocks(text: str, names: ClusterNames) -> PastedScript:
     commands = [command for command in select_instances(TypedCommand, entries) if command.shell != "tsql"]
     code = "\n".join(command.text for command in commands)
     logic = shell_for_logic(code)
-    has_powershell = has_powershell_argument(code) or any(map(_needs_powershell, commands))
+    as_typed = "\n".join(command.prompt.lstrip() + command.text for command in commands)  # a prompt can show cmd.exe
+    has_powershell = has_powershell_argument(as_typed) or any(map(_needs_powershell, commands))
 
     parts: list[Part] = []
     run: list[TypedCommand] = []
