@@ -7,7 +7,7 @@ about: >
 cluster:
   release: 2003
   nodes: [NODE1, NODE2]
-  node_properties: {NODE1: {Id: 1}, NODE2: {Id: 2}}   # NODE1 owns the quorum disk
+  node_properties: {NODE1: {Id: 1}, NODE2: {Id: 2}}
   roles:
     Print Group:
       preferred_owners: [NODE2]

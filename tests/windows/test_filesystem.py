@@ -186,20 +186,16 @@ expect: {{registry: {{NODE1: {{'{KEY}': {{Port: {found}}}}}}}}}
 
 
 @pytest.mark.parametrize(
-    ("sentence", "there"),
+    ("line", "there"),
     [
-        ("Transfer s.reg to the other server.", 81),
-        ("Then copy it to NODE2:", 81),
-        (r"Copy C:\Temp\s.reg to \\NODE2\c$\Temp.", 81),
-        ("Do not copy the file to NODE2.", 80),
-        ("Put it on NODE2.", 80),
-        (r"Copy the file to \\FS1\backup.", 80),
+        (r"copy C:\Temp\s.reg \\NODE2\c$\Temp", 81),
+        (r"copy C:\Temp\s.reg \\FS1\backup", 80),
+        ("Transfer s.reg to the other server.", 80),
     ],
 )
-def test_a_sentence_copies_files_and_nothing_else(sentence, there):
-    verdict = build_scenario(
-        CLUSTER, "a.txt", f"On NODE1:\n{SAVED}\n\n{sentence}\n\nOn NODE2:\nreg import C:\\Temp\\s.reg"
-    )
+def test_only_a_command_copies_a_file_to_another_node(line, there):
+    text = f"On NODE1:\n{SAVED}\n\n{line}\n\nOn NODE2:\nreg import C:\\Temp\\s.reg"
+    verdict = build_scenario(CLUSTER, "a.txt", text)
     assert ports(verdict)[1] == there
     assert bool(verdict.passed_over) == (there == 80)
 
@@ -221,8 +217,9 @@ def test_a_sentence_copies_files_and_nothing_else(sentence, there):
 )
 def test_line_finds_a_file_written_by_another_line(makes, asks):
     edit = f"reg add {KEY} /v Port /t REG_DWORD /d 81 /f"
+    head = f"{CLUSTER}accept_warnings: [ambiguous-input]\n"
     found = [
-        run_once(failsim.loads(f"{CLUSTER}steps: {json.dumps([{'do': line} for line in lines])}"))
+        run_once(failsim.loads(f"{head}steps: {json.dumps([{'do': line} for line in lines])}"))
         for lines in ([makes, asks.replace("EDIT", edit)], [asks.replace("EDIT", edit)])
     ]
     assert [ports(verdict)[0] for verdict in found] == [81, 80]

@@ -61,9 +61,9 @@ def test_an_audit_names_its_shell(
     tmp_path: Path, capsys: pytest.CaptureFixture[str], build: int, shell: str, name: str, line: str
 ) -> None:
     folder = collected(tmp_path, build, "Online")
-    (finding,) = failsim.audit(folder).to_json()["findings"]
+    (finding,) = failsim.audit(folder, show=["Site"]).to_json()["findings"]
     assert (finding["shell"], finding["advice"]) == (shell, [line])
-    assert f"run this in {name}:\n      {line}\n" in called(capsys, "audit", folder)[1]
+    assert f"run this in {name}:\n      {line}\n" in called(capsys, "audit", folder, "--show", "Site")[1]
 
 
 def test_an_audit_does_not_suggest_starting_a_failed_resource(tmp_path: Path) -> None:
