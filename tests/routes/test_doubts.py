@@ -104,3 +104,12 @@ def test_the_printed_line_quotes_a_name():
     draft = nodes("A", release=2022, quorum="NodeMajority").role("Web, East", service="Site").steps(CRASH)
     run = failsim.run(draft.load())
     assert failsim.run(add_line(draft, summarize_run(run).next_step).load()).passed is True
+
+
+@pytest.mark.parametrize("row", ["release", "witness", "slow edit"])
+def test_a_line_for_the_cluster_names_its_file(tmp_path, row):
+    draft, _ = ROWS[row]
+    (tmp_path / "shop.yaml").write_text(draft.to_yaml(), "utf-8")
+    (tmp_path / "a.yaml").write_text(draft.having(cluster="shop.yaml").to_yaml(), "utf-8")
+    advice = summarize_run(failsim.run(tmp_path / "a.yaml")).next_step
+    assert " in shop.yaml, as in:  " in advice

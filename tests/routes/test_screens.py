@@ -75,7 +75,9 @@ def test_a_page_needs_steps_for_a_pass_but_no_expectations(builder, headline):
 
 def test_a_pass_names_a_loss_that_only_other_timings_have():
     done = CliRunner().invoke(main, ["run", str(ROOT / "scenarios" / "16-edit-during-restart.yaml")])
-    assert done.stdout.endswith("PASS: Port = 8080 is kept in this timing, but may be lost, as expected.\n")
+    assert done.stdout.endswith(
+        "PASS: Port = 8080 is kept in this timing, but may be lost, as expected. All other timings pass too.\n"
+    )
 
 
 def test_a_step_that_only_another_timing_rejects_says_so():

@@ -85,3 +85,52 @@ def test_a_sweep_without_a_failure_does_not_say_pass(call):
 def test_only_a_proven_bound_is_called_the_worst(call, limit, is_shown):
     draft = shop(timing=None).steps(CRASH).expect(roles={"Shop": limit})
     assert ("worst total downtime" in call("check", draft)[1]) is is_shown
+
+
+@pytest.mark.parametrize(
+    ("draft", "end"),
+    [
+        (SAFE, "All other timings pass too, including those with the faults under 'may:'."),
+        (SHOP.steps(edit(at={"between": ["1s", "9s"]})), "All other timings pass too."),
+        (SHOP.steps(edit()), "is kept."),
+    ],
+)
+def test_a_pass_says_that_the_stated_timings_were_checked(call, draft, end):
+    code, output = call("run", draft)
+    assert (code, output.endswith(end)) == (0, True)
+
+
+def test_the_limit_of_work_is_stated_in_plain_sentences(monkeypatch):
+    monkeypatch.setattr(routes, "DEFAULT_BUDGET", 50)
+    (reason,) = failsim.run(SAFE.load()).reasons
+    assert ("reached its limit of work. For a proof" in reason, "(" in reason) == (True, False)
+
+
+@pytest.mark.parametrize("command", ["run", "check"])
+def test_a_tolerance_says_which_expectation_it_needs(call, command):
+    crash = fault("crash", "A")
+    draft = SHOP.steps(edit(at="0s")).having(may=[crash], tolerate="2s")
+    code, output = call(command, draft)
+    assert (code, "expected to survive, so add: expect: {changes: survive}" in output) == (1, True)
+
+
+@pytest.mark.parametrize(
+    ("between", "passed", "when"),
+    [
+        ([], None, "in any repetition"),
+        ([fault("boot", "B", at="60s")], True, "at least once"),
+    ],
+)
+def test_a_repeated_fault_needs_an_effect_in_one_repetition(between, passed, when):
+    repeated = fault("crash", "B", at="50s", repeat=2, every="5min")
+    run = failsim.run(SHOP.steps(fault("crash", "B", at="5s"), repeated, *between).load())
+    assert (run.passed, [when in note.text for note in run.all_warnings]) == (passed, [True])
+
+
+def test_a_range_under_may_gets_advice_that_loads():
+    with pytest.raises(failsim.ScenarioError, match="any moment; remove 'between', or make it a step with 'at: "):
+        SHOP.having(may=[fault("crash", "B", between=["1s", "5s"])]).load()
+
+
+def test_compare_says_that_it_shows_one_timing(call):
+    assert "Each line shows one timing." in call("compare", RACE, "--policy", "overwrite", "--policy", "merge")[1]

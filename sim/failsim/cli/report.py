@@ -281,6 +281,7 @@ def compare(
     out = console()
     for setting, verdict in verdicts.items():
         print_paragraph(out, f"{setting}: {summarize_run(verdict)}", hang=2)
+    print_paragraph(out, "Each line shows one timing. For a verdict on all timings, use 'failsim run'.", style="dim")
     return 0
 
 

@@ -70,7 +70,7 @@ def _warn_of_slow_end(survival: Survival, missed: Sequence[SlowRow], limit: int)
     budget = find_budget(durations, lambda cap: all(row.meets(limit, cap) for row in missed))
     combination, role, downtime, _ = missed[0]
     subject = f"{role} after a failure of {combination} ({format_bound(downtime.low, missed)})"
-    warning = warn_of_missed_limits([Limit(limit, subject)], {}, budget)
+    warning = warn_of_missed_limits([Limit(limit, subject)], "", {}, budget)
     return replace(warning.with_parts(place=survival.design.name), key=role)
 
 

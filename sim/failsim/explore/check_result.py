@@ -346,7 +346,9 @@ class Check(SearchResult, kw_only=True):
         disputed = self.uncertainty.disputed_labels
         losses = list_unchecked_losses(self.scenario.expect, fates, self.unlabeled, disputed, by_step)
         unused = list_unused_answers(self.scenario.origin.settings, self.questions) if self.schedules else ()
-        return select_warnings(*self.scenario.search_notes, *self.run_warnings, *losses, *unused)
+        return select_warnings(
+            *self.scenario.search_notes, *self.run_warnings, *self._explain_tolerance(losses), *unused
+        )
 
     @property
     def all_warnings(self) -> ScenarioNotes:

@@ -1,12 +1,13 @@
 """What the results of `check`, `sweep` and a loss map have in common."""
 
+from collections.abc import Iterable
 from typing import Self
 
 from msgspec.structs import replace
 
 from failsim.checkpoint.policy import Policy
 from failsim.history.account import Entries
-from failsim.history.notes import ScenarioNotes
+from failsim.history.notes import ScenarioNote, ScenarioNotes
 from failsim.json_types import Frozen
 from failsim.judge.conclusion import ScenarioResult
 from failsim.judge.result import Standard
@@ -41,6 +42,13 @@ class SearchResult(Frozen, ScenarioResult, kw_only=True, dict=True):
     @property
     def only_detects_changes(self) -> bool:
         return self.scenario.only_detects_changes
+
+    def _explain_tolerance(self, losses: Iterable[ScenarioNote]) -> Iterable[ScenarioNote]:
+        """Only the loss of a change that should survive has a window, so `tolerate` needs that expectation."""
+        if self.scenario.tolerate is None or not self.scenario.has_single_disturbance:
+            return losses
+        advice = "'tolerate' applies only to changes that are expected to survive, so add:  expect: {changes: survive}"
+        return (note.with_parts(advice=advice) for note in losses)
 
     def held_to(self, standard: Standard) -> Self:
         """Return a copy that is judged by this standard."""

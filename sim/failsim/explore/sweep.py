@@ -299,7 +299,7 @@ class Sweep(SearchResult, kw_only=True):
     @property
     def found_warnings(self) -> ScenarioNotes:
         fates = {label: writes.fates for label, writes in self.writes.items()}
-        losses = list_unchecked_losses(self.scenario.expect, fates, self.unlabeled)
+        losses = self._explain_tolerance(list_unchecked_losses(self.scenario.expect, fates, self.unlabeled))
         roles = (each for each in self.availability.roles.items() if not is_placeholder(self.scenario, each[0]))
         rough = (make_warning(FEW_OUTAGES, name, f"{name}: {role.warning}.") for name, role in roles if role.warning)
         return select_warnings(*self.scenario.search_notes, *self.run_warnings, *losses, *self._outage_warnings, *rough)

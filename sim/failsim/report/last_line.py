@@ -40,7 +40,7 @@ from failsim.judge.write_verdicts import WriteVerdict
 from failsim.registry import Win32
 from failsim.report.account import describe_failing_warnings
 from failsim.report.availability.run import summarize_availability
-from failsim.report.expected_failure import ONE_TIMING, SAMPLED, MarkedResult, count_results
+from failsim.report.expected_failure import ONE_TIMING, PROVED, SAMPLED, MarkedResult, count_results
 from failsim.report.headline import build_headline, state_note
 from failsim.report.picture.opening import describe_trigger
 from failsim.syntax.note_wording import Weight
@@ -99,7 +99,17 @@ def summarize_scenario(verdict: Verdict) -> str:
         clauses.append(f"{format_count(rejected, 'command')} failed")
     if verdict.passed and expect.stated and not expect.writes and expect.changes is None:
         clauses.append("every expectation is met")
-    return join_clauses(*clauses) + _COVERAGE.get(verdict.timings if verdict.passed else "", "")
+    return join_clauses(*clauses) + (_describe_coverage(verdict) if verdict.passed else "")
+
+
+def _describe_coverage(verdict: Verdict) -> str:
+    """The clauses before this sentence describe one timing, but the file may state others."""
+    if verdict.timings != PROVED:
+        return _COVERAGE.get(verdict.timings, "")
+    check = getattr(verdict, "check", None)  # only the run of a test has one
+    if check is not None and check.bounds["may"]:
+        return " All other timings pass too, including those with the faults under 'may:'."
+    return " All other timings pass too." if check is not None and check.bounds["windows"] else ""
 
 
 def describe_warnings(failing: Iterable[ScenarioNote], told: Iterable[ScenarioNote] = ()) -> Iterator[str]:

@@ -155,7 +155,7 @@ def load_suite_test(source: Source, name: str, test: Test) -> Scenario:
         variant=name,
         file=file,
         remarks=remarks,
-        origin=replace(scenario.origin, suite_cluster=test.suite_cluster),
+        origin=replace(scenario.origin, suite_cluster=test.suite_cluster, cluster_file=test.suite_cluster),
         limits=limits,
         is_in_suite=True,
         suite_role=test.role,
@@ -181,7 +181,14 @@ def _load_document(source: Source, document: YamlNode, data: bytes, variant: str
         expand_matrix(source, document).items() if variant is None else [select_variant(source, document, variant)]
     )
     loaded = (_load_variant(Source(source.file, source.folder), each, name, data) for name, each in variants)
-    return [replace(scenario, remarks=(*source.remarks, *scenario.remarks)) for scenario in loaded]
+    return [
+        replace(
+            scenario,
+            remarks=(*source.remarks, *scenario.remarks),
+            origin=replace(scenario.origin, cluster_file=source.cluster_file),
+        )
+        for scenario in loaded
+    ]
 
 
 def resolve_document(source: Source, document: YamlNode) -> YamlNode:

@@ -164,6 +164,7 @@ class Origin(Frozen):
     `accepted`: the code and line of each entry of `accept_warnings`.
     `cluster`: that section with the generated roles, for what the plan does not keep, such as subnets.
     `suite_cluster`: the cluster file that a suite's test names, relative to the folder above the suite.
+    `cluster_file`: the file that has the `cluster:` section, as the scenario names it; empty if it has its own.
     """
 
     file: str = ""
@@ -177,6 +178,7 @@ class Origin(Frozen):
     accepted: tuple[tuple[str, int], ...] = ()
     cluster: JsonObject = {}
     suite_cluster: str = ""
+    cluster_file: str = ""
 
 
 def read_cluster_origin(document: YamlNode, expanded: YamlNode, plan: ClusterPlan) -> Origin:

@@ -68,6 +68,7 @@ _TABLE = """
     OneOf: plain
     Operator: responds_in forces_failover forces_quorum
     Origin: file settings step_settings release is_default scripts assumed warnings accepted cluster suite_cluster
+        cluster_file
     Period: index is_running
     Place: line column
     QueryKey: target name recurse listing search separator numbers shell

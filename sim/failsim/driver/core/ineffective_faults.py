@@ -1,6 +1,7 @@
 """Warns about a step whose fault changed nothing, because the scenario then tests less than it seems to.
 
-Invariant: the warning changes no history. It is a doubt, unless another timing has an effect (`explore.reruns.idle`).
+Invariant: the warning changes no history. It is a doubt, unless another repetition or timing has an effect
+           (`explore.reruns.idle`).
 """
 
 from collections.abc import Iterator
@@ -13,6 +14,7 @@ from failsim.driver.core.world import World
 from failsim.history import events
 from failsim.history.notes import (
     INEFFECTIVE_FAULT,
+    ScenarioNote,
     make_step_warning,
     suggest_acceptance,
 )
@@ -37,8 +39,8 @@ def warn_if_unchanged(world: World, fault: Fault, index: int) -> Iterator[None]:
         if fault.kind in kinds
     )
     is_quiet = all(isinstance(event, events.Fault) for event in world.recorder.after(last))
-    if is_absent or (is_quiet and before == _snapshot(world) and not _is_for_other_subnet(world, fault)):
-        warn_of_no_effect(world, fault.alias or fault.kind, index)
+    is_idle = is_absent or (is_quiet and before == _snapshot(world) and not _is_for_other_subnet(world, fault))
+    note_effect(world, fault.alias or fault.kind, index, is_idle=is_idle)
 
 
 def _is_for_other_subnet(world: World, fault: Fault) -> bool:
@@ -49,18 +51,27 @@ def _is_for_other_subnet(world: World, fault: Fault) -> bool:
     return any(step.act in own for step in world.steps)
 
 
-def warn_of_no_effect(world: World, name: str, index: int) -> None:
-    """Warn once for a step, unless the scenario's notes already say that this fault is ignored."""
-    step = f"step {index + 1}"
-    setting = f"fault: {name}"
-    ledger = world.ledger
-    if all(note.key not in (step, setting) for note in ledger.facts.scenario_notes):
-        when = "at least once" if world.steps[index].repeat > 1 else "when it started"
-        text = f"'{setting}' changed nothing {when}. Its target was already in that state, or not in use."
-        advice = f"Check the target and the time. {suggest_acceptance(INEFFECTIVE_FAULT)}"
-        warning = make_step_warning(INEFFECTIVE_FAULT, index + 1, text, advice=advice)
-        is_repeated = world.steps[index].repeat > 1  # another repetition may have an effect
-        ledger.learn_more(scenario_notes=[warning.with_parts(weight=Weight.NOTE) if is_repeated else warning])
+def note_effect(world: World, name: str, index: int, *, is_idle: bool) -> None:
+    """Warn once for a step whose fault is idle, unless the scenario's notes already say that it is ignored."""
+    notes = world.ledger.facts.scenario_notes
+    repeat = world.steps[index].repeat
+    if is_idle and all(note.key not in (f"step {index + 1}", f"fault: {name}") for note in notes):
+        repetition, _ = world.progress.repetitions.get(index, (repeat, 0))  # the last repetition has no entry
+        world.ledger.learn_more(scenario_notes=[_warn(name, index, repeat, has_effect=repetition > 1)])
+    elif not is_idle and repeat > 1 and (doubt := _warn(name, index, repeat, has_effect=False)) in notes:
+        weaker = _warn(name, index, repeat, has_effect=True)
+        world.ledger.learn(scenario_notes=tuple(weaker if note == doubt else note for note in notes))
+
+
+def _warn(name: str, index: int, repeat: int, *, has_effect: bool) -> ScenarioNote:
+    """`has_effect`: in another repetition."""
+    when = "in any repetition" if repeat > 1 else "when it started"
+    if has_effect:
+        when = "at least once"
+    text = f"'fault: {name}' changed nothing {when}. Its target was already in that state, or not in use."
+    advice = f"Check the target and the time. {suggest_acceptance(INEFFECTIVE_FAULT)}"
+    warning = make_step_warning(INEFFECTIVE_FAULT, index + 1, text, advice=advice)
+    return warning.with_parts(weight=Weight.NOTE) if has_effect else warning
 
 
 def note_hung_start(world: World, node: str, resource: str) -> None:

@@ -30,7 +30,7 @@ from failsim.commands.requests import (
 )
 from failsim.declarations.faults import FaultKind, Impact, choose_witness_fault, kinds_with
 from failsim.driver.core.component_state import update_components
-from failsim.driver.core.ineffective_faults import warn_if_unchanged, warn_of_no_effect
+from failsim.driver.core.ineffective_faults import note_effect, warn_if_unchanged
 from failsim.driver.core.pending_effects import PendingEffect, RunningOperation, StepStart
 from failsim.driver.core.world import CompletionHandlers, EffectHandlers, World
 from failsim.driver.execution.cluster_commands import run_cluster_command
@@ -260,11 +260,12 @@ def _issue_command(world: World, running: RunningOperation, effect: IssueCommand
     if isinstance(act, Do) and act.caller:
         role = world.cluster.groups.get(act.caller_role or "")
         world.progress.issuers[effect.index] = role.owner if role else act.caller
-    if command.shutdown and not world.cluster.nodes[node].is_running:
-        warn_of_no_effect(world, "reboot", effect.index)
-    elif command.shutdown and "node_boot" not in world.plan.timing.stated:
-        why = Reason.of("assumed.restart", node=node, length="2 minutes")
-        world.ledger.note(Entry(Status.ASSUMED, location, command.text, why))
+    if command.shutdown:
+        is_running = world.cluster.nodes[node].is_running
+        note_effect(world, "reboot", effect.index, is_idle=not is_running)
+        if is_running and "node_boot" not in world.plan.timing.stated:
+            why = Reason.of("assumed.restart", node=node, length="2 minutes")
+            world.ledger.note(Entry(Status.ASSUMED, location, command.text, why))
     if isinstance(act, App) or isinstance(command.request, (RegistryRequest, SetParameters)):
         issued = run_registry_command(world, effect.index, act, command, location)
     else:

@@ -29,7 +29,7 @@ def with_windows(checked: Check, work: CheckJob, progress: Progress | None) -> C
     watch = within_budget(hold_count(progress, checked.schedules))
     found: list[Losses] = []
     if stop_reason := run_until_stopped(lambda: found.append(search_windows(work, watch).losses)):
-        line = f"no loss is tolerated, because the search for its window stopped early ({stop_reason})"
+        line = f"no loss is tolerated, because its window was not measured: {stop_reason}"
         unfinished = (with_arguments(line, cause=stop_reason),)
         is_interrupted = stop_reason == INTERRUPTED
         if scenario.tolerate is None:  # only the suggestion is missing

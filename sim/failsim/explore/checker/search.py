@@ -24,7 +24,7 @@ from msgspec.structs import replace
 
 from failsim.checkpoint.policy import Policy
 from failsim.cluster.plan import ClusterPlan
-from failsim.driver.core.budget import weigh_by_size
+from failsim.driver.core.budget import LIMIT_REACHED, weigh_by_size
 from failsim.driver.core.witness_holder import list_holders
 from failsim.driver.core.world import World
 from failsim.driver.execution.scripting.scripts import started_without_power
@@ -465,7 +465,7 @@ def incomplete_reasons(forks: int, reasons: dict[str, int], at_most: int, ended:
     if forks or ended is not None:
         why = ended or f"--at-most {at_most} was reached"
         line = f"the search stopped early ({why}), so some timings were not checked"
-        lines.append(SAMPLED if why == SAMPLED else with_arguments(line, cause=why))
+        lines.append(why if why in (SAMPLED, LIMIT_REACHED) else with_arguments(line, cause=why))
     for reason, count in reasons.items():
         lines.append(f"the search skipped {count:,} {inflect(count, 'branch', 'branches')}, because {reason}")
     return tuple(lines)

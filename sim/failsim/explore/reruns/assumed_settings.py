@@ -36,7 +36,7 @@ from failsim.history.events import (
 )
 from failsim.history.notes import summarize_names
 from failsim.json_types import Frozen
-from failsim.judge.findings.missed_limits import suggest_measuring
+from failsim.judge.findings.missed_limits import Addition, suggest_measuring
 from failsim.judge.wording import format_duration
 from failsim.registry import Value
 from failsim.scenario.model import Scenario
@@ -60,11 +60,11 @@ class AssumedSetting(Frozen):
     assumed: str
     setting: str
     alternatives: dict[str, ClusterPlan]
-    remedy: str = ""
+    remedy: Addition | None = None
 
 
-def _suggest(line: str, place: str = "under 'cluster:'") -> str:
-    return f"Add the real value {place}, as in:  {line}"
+def _suggest(line: str, place: str = "under 'cluster:'") -> Addition:
+    return Addition(f"Add the real value {place}", line)
 
 
 def list_assumed_settings(scenario: Scenario, events: Iterable[AnyEvent]) -> Iterator[AssumedSetting]:

@@ -117,16 +117,16 @@ def find_deciding(
     for setting in list_assumed_settings(scenario, (event for run in stated for event in run.history)):
         comparison = compare_slower if scenario.recorded or setting.key in (*DURATION_KEYS, NODE_BOOT) else compare
         if setting.key not in skipped and (effect := _find_effect(setting, comparison)):
-            notes[setting.key] = _make_note(setting, effect)
+            notes[setting.key] = _make_note(setting, effect, scenario.origin.cluster_file)
 
     return tuple(notes.values())
 
 
-def _make_note(setting: AssumedSetting, effect: Effect) -> ScenarioNote:
+def _make_note(setting: AssumedSetting, effect: Effect, cluster_file: str) -> ScenarioNote:
     statement = f"{setting.assumed}. {effect.text}."
     parts = NoteParts(Label.ASSUMED, statement, short=statement, fix=f"Set {setting.setting}.")
     if effect.breaks_pass and setting.remedy:
-        parts = parts._replace(fix=setting.remedy, weight=Weight.DOUBT)
+        parts = parts._replace(fix=setting.remedy.describe(cluster_file), weight=Weight.DOUBT)
     return make_note(ASSUMED_SETTING, setting.key, parts)
 
 

@@ -22,7 +22,8 @@ def find_effective_steps(work: CheckJob, run: RunResult) -> frozenset[str]:
 
 
 def _list_idle_steps(run: RunResult) -> set[str]:
-    return {note.key for note in run.monitor.facts.scenario_notes if note.code == INEFFECTIVE_FAULT}
+    notes = run.monitor.facts.scenario_notes
+    return {note.key for note in notes if note.code == INEFFECTIVE_FAULT and note.weight is Weight.DOUBT}
 
 
 def list_unapplied_choices(runs: Iterable[RunResult]) -> Iterator[ScenarioNote]:

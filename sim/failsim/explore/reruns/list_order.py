@@ -31,6 +31,7 @@ from failsim.explore.checker.search import Progress
 from failsim.history.account import Entry, Location, Status
 from failsim.history.events import GroupOwner, NodeState
 from failsim.history.notes import ASSUMED_SETTING, make_note
+from failsim.judge.findings.missed_limits import Addition
 from failsim.judge.result import Standard
 from failsim.scenario.model import Do, Fault, Scenario, Script
 from failsim.syntax.note_wording import Label, NoteParts, Weight
@@ -69,7 +70,7 @@ def note_list_order(checked: Check, progress: Progress) -> Check:
             Label.ASSUMED,
             statement,
             short=statement if assumed is ROLE_QUEUE else f"the nodes' IDs are in listed order. {effect}",
-            fix=_suggest_stating(assumed, scenario.cluster),
+            fix=_suggest_stating(assumed, scenario.cluster).describe(scenario.origin.cluster_file),
             weight=Weight.DOUBT,
         )
         return replace(checked, order_notes=(make_note(ASSUMED_SETTING, LIST_ORDER, parts),))
@@ -92,11 +93,11 @@ def note_list_order(checked: Check, progress: Progress) -> Check:
     return checked
 
 
-def _suggest_stating(assumed: str, plan: ClusterPlan) -> str:
+def _suggest_stating(assumed: str, plan: ClusterPlan) -> Addition:
     if assumed is ROLE_QUEUE:
-        return "If the roles differ in priority, add that to each, as in:  properties: {Priority: 3000}"
+        return Addition("If the roles differ in priority, add that to each", "properties: {Priority: 3000}")
     ids = ", ".join(f"{node}: {{Id: {number}}}" for number, node in enumerate(plan.nodes_by_id, 1))
-    return f"State the IDs that Get-ClusterNode shows under 'cluster:', as in:  node_properties: {{{ids}}}"
+    return Addition("State the IDs that Get-ClusterNode shows under 'cluster:'", f"node_properties: {{{ids}}}")
 
 
 def note_order_of_test(checked: Check, progress: Progress) -> Check:

@@ -92,7 +92,8 @@ def warn_of_slow_loss(
             return [_warn(job, *losing)] if losing else []
     except (RunError, OutOfTimeError) as error:
         text = f"the edits were not tested with slow starts and stops, which you have not measured: {error}."
-        return [make_warning(UNMEASURED_DURATION, SLOW_EDIT, text).with_parts(fix=suggest_measuring(()))]
+        fix = suggest_measuring(()).describe(job.scenario.origin.cluster_file)
+        return [make_warning(UNMEASURED_DURATION, SLOW_EDIT, text).with_parts(fix=fix)]
 
 
 def _list_suspects(
@@ -182,7 +183,8 @@ def _warn(job: Job, source: ChoiceSource, durations: Durations) -> ScenarioNote:
     text = f"{write.name} at {format_elapsed(write.at)} is {write.fate} if {condition}, which you have not measured."
 
     # Another duration could lose it instead, so the line states all that the run uses.
-    fix = suggest_measuring(distinct(use.duration for use in list_uses(job.scenario.cluster, run.history)))
+    used = distinct(use.duration for use in list_uses(job.scenario.cluster, run.history))
+    fix = suggest_measuring(used).describe(job.scenario.origin.cluster_file)
     if not slow:
         fix = suggest_acceptance(UNMEASURED_DURATION)
     if not write.survives:

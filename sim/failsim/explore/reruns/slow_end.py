@@ -127,7 +127,11 @@ class _Estimator:
             self._add_examples({})
             found = self._compare_ends(limits)
         except (RunError, OutOfTimeError) as error:
-            return Estimate(warnings=(warn_of_missed_limits(limits, {}, None, str(error)),) if limits else ())
+            return Estimate(
+                warnings=(warn_of_missed_limits(limits, self.job.scenario.origin.cluster_file, {}, None, str(error)),)
+                if limits
+                else ()
+            )
 
         # A boot and the start of a resource that a step creates have no range, but are not stated either.
         booting = self._find_down_during(self._is_assumed_boot)
@@ -135,7 +139,9 @@ class _Estimator:
         unknown = [limit for limit in limits if limit.role in created or (limit.step and created)]
         if unknown and not found.warnings:
             why = f"a step creates a resource, so state '{START}' under the cluster's 'timing:'"
-            found = replace(found, warnings=(warn_of_missed_limits(unknown, {}, None, why),))
+            found = replace(
+                found, warnings=(warn_of_missed_limits(unknown, self.job.scenario.origin.cluster_file, {}, None, why),)
+            )
         guessed = booting | created
         return replace(found, stated=tuple(role for role in found.stated if role not in guessed))
 
@@ -251,7 +257,13 @@ class _Estimator:
         used = _rank(use.duration for run in (*self.usual, *slow) for use in list_uses(self.plan, run.history))
         budgets = (self._find_budget(limits, durations) for durations in distinct((own, used)))
         budget = next(filter(None, budgets), None)
-        yield warn_of_missed_limits(missed, ranges, budget, is_queued=any(map(_has_migration, self.usual)))
+        yield warn_of_missed_limits(
+            missed,
+            self.job.scenario.origin.cluster_file,
+            ranges,
+            budget,
+            is_queued=any(map(_has_migration, self.usual)),
+        )
 
     def _find_budget(self, limits: Sequence[Limit], durations: Sequence[Unmeasured]) -> Budget | None:
         def holds_in_examples(cap: int) -> bool:

@@ -32,8 +32,20 @@ class Budget(NamedTuple):
     durations: tuple[Unmeasured, ...]
 
 
+class Addition(NamedTuple):
+    """A line to add to the description of the cluster, and the start of the sentence that says where."""
+
+    advice: str
+    line: str
+
+    def describe(self, cluster_file: str) -> str:
+        place = cluster_file and f" in {cluster_file}"
+        return f"{self.advice}{place}, as in:  {self.line}"
+
+
 def warn_of_missed_limits(
     missed: Sequence[Limit],
+    cluster_file: str,
     ranges: Mapping[str, DowntimeRange],
     budget: Budget | None,
     error: str = "",
@@ -52,28 +64,28 @@ def warn_of_missed_limits(
 
     if budget:
         fix = f"{'Each' if others else 'It'} holds if {describe_budget(budget)}. "
-        fix += suggest_measuring(budget.durations, budget.length)
+        fix += suggest_measuring(budget.durations, budget.length).describe(cluster_file)
     elif is_queued:
         fix = f"Raise the limit. {suggest_acceptance(UNMEASURED_DURATION)}"
     else:
         fix = f"With slow times, the result is unknown: {error}. " if error else ""
-        fix += suggest_measuring(())
+        fix += suggest_measuring(()).describe(cluster_file)
     return make_warning(UNMEASURED_DURATION, subject, ". ".join(sentences) + ".").with_parts(fix=fix)
 
 
-def suggest_measuring(durations: Sequence[Unmeasured], length: int = 0) -> str:
+def suggest_measuring(durations: Sequence[Unmeasured], length: int = 0) -> Addition:
     """Return the line that states these durations, or else all starts and stops. `length`: its example value."""
     by_resource = group_by(durations, lambda each: each.resource)
     timers = distinct(each.timer for each in durations) or (START, STOP)
     if not 0 < len(by_resource) <= _MAX_LISTED_RESOURCES or LIVE_MIGRATION in timers:
         times = ", ".join(f"{timer}: {_EXAMPLE_TIMES[timer]}" for timer in timers)
-        return f"Measure the real times, and add the longest under 'cluster:', as in:  timing: {{{times}}}"
+        return Addition("Measure the real times, and add the longest under 'cluster:'", f"timing: {{{times}}}")
 
     entries = []
     for name, own in by_resource.items():
         times = ", ".join(f"{each.timer}: {(length or each.usual) / 1e6:g}s" for each in own)
         entries.append(f"{quote_yaml(name)}: {{timing: {{{times}}}}}")
-    return f"Measure the real times, and add them to the role, as in:  resources: {{{', '.join(entries)}}}"
+    return Addition("Measure the real times, and add them to the role", f"resources: {{{', '.join(entries)}}}")
 
 
 def describe_budget(budget: Budget) -> str:

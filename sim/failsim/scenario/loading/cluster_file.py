@@ -75,6 +75,7 @@ def include_cluster(source: Source, document: YamlNode, load: Load, parents: tup
         merged.value = document.value | {"cluster": to_yaml_node({})}
         raise combine_errors(error.split() + list_errors(merged, source.file)) from None
     source.remark(other.remarks)
+    source.cluster_file = "" if isinstance(other, CollectedSource) else reference.value
 
     # The scenario's own sections replace the included ones, and are merged with them once they are known to be valid.
     taken = to_yaml_node(included.data(), reference)

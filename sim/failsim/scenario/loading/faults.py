@@ -35,7 +35,9 @@ LASTING = tuple(kind for kind, names in ALLOWS.items() if "for" in names)
 """The faults that may have `for:`."""
 
 
-def fault(source: Source, plan: ClusterPlan, resources: ResourceNames, sites: Sites, item: YamlNode) -> Fault:
+def fault(
+    source: Source, plan: ClusterPlan, resources: ResourceNames, sites: Sites, item: YamlNode, *, is_step: bool
+) -> Fault:
     """Load a fault. Reject missing parameters and those that do not apply to it."""
     kind = load_kind(source, plan, item)
     name = item.value["fault"].value
@@ -44,7 +46,7 @@ def fault(source: Source, plan: ClusterPlan, resources: ResourceNames, sites: Si
         raise source.fail(item.value["node"], problem)
     if kind is FaultKind.PARTITION and "node" in item.value and "between" not in item.value:
         item = _isolate_nodes(source, plan, item)
-    _check_parameters(source, kind, item)
+    _check_parameters(source, kind, item, is_step=is_step)
     if "storage" in item.value:
         item = _with_volume_as_resource(plan, item)
 
@@ -137,7 +139,7 @@ def _isolate_nodes(source: Source, plan: ClusterPlan, item: YamlNode) -> YamlNod
     return item
 
 
-def _check_parameters(source: Source, kind: FaultKind, item: YamlNode) -> None:
+def _check_parameters(source: Source, kind: FaultKind, item: YamlNode, *, is_step: bool) -> None:
     """A fault that needs `node` accepts `site` instead."""
     stated = item.value["fault"].value
     is_about_node = re.fullmatch("(?i)|clussvc|cluster service", get_value(item, "resource", ""))
@@ -162,6 +164,9 @@ def _check_parameters(source: Source, kind: FaultKind, item: YamlNode) -> None:
         ends = ", ".join(str(end.value) for end in item.value["between"].value)
         if re.fullmatch(r"\d[\w. ]*, \d[\w. ]*", ends):
             problem = f"a range of times belongs under 'at'; write 'at: {{between: [{ends}]}}'"
+            if not is_step:
+                step = f"make it a step with 'at: {{between: [{ends}]}}'"
+                problem = f"this fault can happen at any moment; remove 'between', or {step}"
             raise source.fail(item.keys["between"], problem)
     for name in PARAMETERS:
         if name in item.value and ("node" if name == "site" else name) not in ALLOWS[kind]:

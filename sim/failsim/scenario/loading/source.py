@@ -55,6 +55,7 @@ class Source:
         self.read = False
         self.code_page = WESTERN_CODE_PAGE
         self.witness = ""  # its name, once the cluster is loaded
+        self.cluster_file = ""  # as in `Origin`
         self.remarks: list[str] = []
 
     def fail(self, item: YamlNode, problem: str, offset: int = 0) -> ScenarioError:

@@ -179,8 +179,8 @@ class StepLoader:
             return None
         return self._source.known(item.value["owner_of"], self.groups, "role")
 
-    def fault(self, item: YamlNode) -> Fault:
-        loaded = fault(self._source, self.plan, self.resources, self.sites, item)
+    def fault(self, item: YamlNode, *, is_step: bool = False) -> Fault:
+        loaded = fault(self._source, self.plan, self.resources, self.sites, item, is_step=is_step)
         return replace(loaded, owner_of=self._load_role(item.get("node")) or loaded.owner_of)
 
     def _load_step(self, item: YamlNode, number: int, until: int | None) -> Step:
@@ -209,7 +209,7 @@ class StepLoader:
             label = "a reboot"
         elif "fault" in item.value:
             self._check_keys(item, "fault", (*WHEN, *FAULT))
-            act = self.fault(item)
+            act = self.fault(item, is_step=True)
         else:
             self._check_keys(item, "do", (*WHEN, "on", "app", "view", "reread", "as", "line", "fails"))
             if "reread" in item.value and "app" not in item.value:
