@@ -2,6 +2,7 @@
 
 import json
 import pickle
+from functools import partial
 from pathlib import Path
 
 import pytest
@@ -12,7 +13,7 @@ import failsim
 from failsim.cli.init import init
 from failsim.explore.parts.own import project
 from failsim.gate import suite_parts
-from failsim.gate.suite_parts import judge_test, share_parts
+from failsim.gate.suite_parts import judge_test, share_parts, share_results
 from failsim.limits.time_limit import Limits
 from failsim.report.markdown import markdown
 from failsim.report.page import page
@@ -96,6 +97,25 @@ def test_verdicts_are_those_of_the_whole_cluster(settings, changes, failing, mon
     assert summarize(results) == summarize(judge(settings, lambda _: {}))
     assert [role for role, each in results.items() if not each.passed] == failing
     assert [role for role, each in results.items() if not each.is_part] == failing
+
+
+@pytest.mark.parametrize(
+    ("changes", "failing", "checks"),
+    [
+        pytest.param({}, [], 1, id="unchanged"),
+        pytest.param({"VM1": PINNED}, ["VM1"], 2, id="first-is-pinned"),
+        pytest.param({"VM2": {"timing": {"resource_online": "170s"}}}, ["VM2"], 2, id="one-is-slow"),
+    ],
+)
+def test_alike_tests_of_a_small_cluster_share_only_their_proof(changes, failing, checks, monkeypatch):
+    monkeypatch.setattr("failsim.routes.tests._MAX_SEARCHED_ROLES", 10)
+    create_suite()
+    write_cluster(**changes)
+    results = judge(CHECK, partial(share_results, has_search=True))
+    assert summarize(results) == summarize(judge(CHECK, lambda _: {}))
+    assert [role for role, each in results.items() if not each.passed] == failing
+    assert len({id(each.check) for each in results.values()}) == checks
+    assert not any(each.is_part for each in results.values())
 
 
 @pytest.mark.sampled(one_in=3)

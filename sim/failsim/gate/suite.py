@@ -21,7 +21,7 @@ from failsim.driver.run import RunError
 from failsim.explore.runs.executors import run_tasks
 from failsim.gate.internal_errors import describe_internal_error, print_requested_traceback
 from failsim.gate.scenario_tests import build_outcome, explain_result
-from failsim.gate.suite_parts import Shared, SharedPart, choose_examples, judge_test, share_results
+from failsim.gate.suite_parts import Shared, SharedPart, SharedProof, choose_examples, judge_test, share_results
 from failsim.limits.memory_limit import measure_memory
 from failsim.limits.time_limit import Limits
 from failsim.report.console.progress import log_long_check
@@ -91,7 +91,7 @@ def run_suite(
         if example == name:
             example = ""
         test = _Test(number, scenario, part, name, example, is_large, len(scenarios) > 1)
-        groups.setdefault(part.alike if isinstance(part, SharedPart) else part or number, []).append(test)
+        groups.setdefault(part.alike if isinstance(part, SharedPart | SharedProof) else part or number, []).append(test)
     started = _StartTime(time.time() - (time.monotonic() - limits.since))
     run_tests = partial(_run_tests, forms=forms, within=limits.within, started=started, is_shared=executor is not None)
 

@@ -55,7 +55,7 @@ def join_tests(scenarios: Iterable[Scenario]) -> Iterator[JointTest]:
 def _may_join(test: Scenario) -> bool:
     if test.known_failures or test.expected_failure or test.may or _may_fail_back_late(test.cluster):
         return False
-    return test.check_timings and test.suite_role in test.expect.roles
+    return test.check_timings and bool(test.suite_role)
 
 
 @per_plan

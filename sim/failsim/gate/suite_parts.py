@@ -1,6 +1,7 @@
 """Judges the tests of a large cluster's suite on their own parts, so that a test's cost does not grow with the cluster.
 
 `failsim.explore.parts` argues why that is sound. The tests of one part can share a search instead (`suite_joint`).
+In a small cluster, each test runs on the whole cluster, and alike tests share only the proof of their part.
 
 Invariant: of the tests of one file that differ only in names, the first by name also runs on the whole cluster. Unless
            both of its runs agree, none of those tests is judged on its part. So the order of the tests does not matter.
@@ -44,8 +45,8 @@ class OwnPart(NamedTuple):
 
 
 def find_test_part(scenario: Scenario) -> OwnPart | None:
-    """Return None if the test must run on the whole cluster, or if that costs little."""
-    if not (scenario.is_in_suite and is_large(scenario)) or scenario.choices:
+    """Return None if the test must run on the whole cluster."""
+    if not scenario.is_in_suite or scenario.choices:
         return None
     part = find_own_part(scenario)
     # Wider ranges cover the queue for checkpoints in a proof, but a single run would have the wrong times.
@@ -95,14 +96,26 @@ def share_parts(scenarios: Iterable[Scenario]) -> dict[str, SharedPart]:
     return parts
 
 
-Shared = SharedPart | JointTest
+class SharedProof(NamedTuple):
+    """The own part of a test of a small cluster, and the alike tests whose proof it shares."""
+
+    scenario: Scenario
+    alike: AlikeTests
+
+
+Shared = SharedPart | SharedProof | JointTest
 
 
 def share_results(scenarios: Collection[Scenario], *, has_search: bool) -> dict[str, Shared]:
     """Return what each test shares with others, by its `file`. Of two ways, it takes the one that has more tests."""
-    parts = share_parts(scenarios)
+    parts = share_parts(test for test in scenarios if has_search or is_large(test))
     sizes = Counter(part.alike for part in parts.values())
-    shared: dict[str, Shared] = dict(parts)
+    shared: dict[str, Shared] = {}
+    for file, part in parts.items():
+        if is_large(part.alike.whole):
+            shared[file] = part
+        elif sizes[part.alike] > 1 and part.alike.whole.leaves_out_roles:
+            shared[file] = SharedProof(part.scenario, part.alike)
     for joint in join_tests(scenarios if has_search else ()):
         for file in joint.files:
             if file not in parts or sizes[parts[file].alike] < len(joint.files):
@@ -147,12 +160,20 @@ def _judge(
     scenario = with_shared_runs(scenario) if settings.searches else scenario
     run = settings.run(scenario)
     proof = None
-    if isinstance(part, JointTest) and run.meets_expectations and not settings.unchecked:
+    if run.meets_expectations and not settings.unchecked:
         with suppress(RunError):
-            proof = _prove(part, part.scenario, settings, limits, progress)
+            if isinstance(part, JointTest):
+                proof = _prove(part, part.scenario, settings, limits, progress)
+            elif isinstance(part, SharedProof) and not has_other_run and _may_share(part, scenario, run, settings):
+                proof = _prove(part.alike, part.alike.part.scenario, settings, limits, progress)
     if proof is not None and proof.sampled and settings.budget:  # leave its reruns no more than its own search would
         spend(int(settings.budget * SEARCH_SHARE))
     return judge_scenario(scenario, run, settings, limits, progress, proof=proof)
+
+
+def _may_share(part: SharedProof, scenario: Scenario, run: Run, settings: RunSettings) -> bool:
+    """Whether the test needs a proof, and its run on the whole cluster is as on its part."""
+    return settings.covers(scenario) and not run.all_warnings and runs_agree(settings.run(part.scenario), run)
 
 
 def _prove(

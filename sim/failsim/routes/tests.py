@@ -201,7 +201,7 @@ class ReportedRun(Run):
 
     def _describe_part(self) -> str:
         if not self.is_part:
-            return " Other roles' tests have the same steps, and share this check." if self._proven_by else ""
+            return " Other roles have the same test, and share this check." if self._proven_by else ""
         shared = f" The check was made for {self._proven_by}, which differs only in names." if self._proven_by else ""
         roles = summarize_names(list(self.begin.groups)) if self.begin.groups else "the nodes"
         return f"{shared} This report shows only {roles}, because no other role can affect this test."
