@@ -11,17 +11,18 @@ from failsim.cli.output_paths import output_file
 from failsim.files import outputs
 from failsim.files.writer import Kind
 from failsim.judge.result import exit_code
-from failsim.judge.rule_ids import ALREADY_SET, FAILING_WARNINGS, LOST_UNDO, UNSAFE_UNDO
+from failsim.judge.rule_ids import ALREADY_SET, LOST_UNDO, UNSAFE_UNDO
 from failsim.judge.tracking.write_warnings import warn_of_wrong_cluster
 from failsim.judge.verdict import Verdict
 from failsim.judge.wording import RESULT_WORDS, format_line_ranges
 from failsim.scripts.report.acceptance import WARNINGS, Acceptance, is_suppressed_warning, list_suppressed
-from failsim.scripts.report.findings import LineFinding, findings, notes
+from failsim.scripts.report.findings import LineFinding, findings, notes, weigh_findings
 from failsim.scripts.report.result_lines import summarize_check, summarize_procedure
 from failsim.scripts.runbook.loading.load import get_procedure_shell
 from failsim.scripts.runbook.procedure import LINE_REFERENCE, Procedure
 from failsim.scripts.runbook.result import Correction, to_checked_timings
 from failsim.syntax import lazy_re as re
+from failsim.syntax.note_wording import Weight
 from failsim.syntax.procedure_file import ProcedureFile, read_procedure_file
 from failsim.syntax.sequences import distinct
 from failsim.syntax.yaml_document import escape_to_one_line
@@ -30,6 +31,7 @@ _COMMENT_PREFIXES = {"cmd": "@rem", "powershell": "#", "commands": "//", "tsql":
 _MARKED = re.compile(r"\A(?:@rem|#|//|--) NOT (?:CORRECTED|VERIFIED|DECIDED|PROVED)\b.*\n")
 """The warning line that an earlier incomplete fix added."""
 _NOT_CORRECTED = "NOT CORRECTED. Do not run this text: a change would still fail or be reverted"
+_STILL_FAILS = "NOT CORRECTED. Do not run this text: it still has an error that must be corrected by hand"
 _SIGNED = re.compile(r"^# SIG # Begin signature block", re.MULTILINE)
 
 
@@ -68,18 +70,20 @@ def fix(procedure: Procedure, *, out: str | None = None, diff: bool = False) -> 
     conditions = procedure.owner_conditions(corrected) if result.keeps_everything else ()
     summary = summarize_procedure(verdict, conditions)
 
-    # With --check, the result of all timings replaces that of the single run.
+    # The result of all timings replaces that of the single run.
     check_messages = []
     if result.keeps_everything and (checked := procedure.check_timings(corrected)) is not None:
         unchecked = () if checked.uncertainty.unconfirmed else checked.left
-        check_messages = [f"{file}: --check: {line}" for line in checked.failures or unchecked]
+        check_messages = [f"{file}: in other timings: {line}" for line in checked.failures or unchecked]
         passed = checked.passed
         other = "other " if accepted.suppressed else ""
         summary = summarize_check(to_checked_timings(checked), {}, conditions, other=other)
         if not (passed or checked.uncertainty.unconfirmed):
-            warning = "NOT VERIFIED: --check did not pass, so a change may still be lost"
+            warning = "NOT VERIFIED: the check of every timing did not pass, so a change may still be lost"
     if passed is not False and accepted.decide(passed) is False:  # such as a selected undo mode that is lost
-        warning = _NOT_CORRECTED
+        warning = _STILL_FAILS
+    elif passed and accepted.decide(passed) is None:
+        warning = "NOT VERIFIED: the check of this text is inconclusive, so a change may still be lost"
     shell = get_procedure_shell(procedure.single_run(corrected))
     if warning:
         corrected = f"{_COMMENT_PREFIXES[shell]} {warning}\n{corrected}"
@@ -116,10 +120,7 @@ def _shift_lines(reference: re.Match[str]) -> str:
 
 def _list_findings(verdict: Verdict, warnings: Sequence[LineFinding]) -> tuple[list[LineFinding], Acceptance]:
     """Return the findings of a run and the further warnings, unless suppressed, and what they add to the result."""
-    found = list(findings(verdict))
-    known = {finding.key for finding in found}
-    found += (warning for warning in warnings if warning.key not in known)
-
+    found = weigh_findings(findings(verdict), warnings)
     suppressions = verdict.monitor.run_setup.suppressions
     shown = [finding for finding in found if not is_suppressed_warning(finding, suppressions)]
     suppressed = list_suppressed([verdict], warnings) if suppressions else ()
@@ -199,9 +200,7 @@ def _summarize_fix(
         yield f"{kind}{result.subject}: {result.advice}"
     elif ALREADY_SET in rules:
         yield "--fix does not correct a write of data that is already there; put the old data in the cluster file first"
-    elif (
-        result.verdict.passed and corrected == saved.text and not has_unsafe_undo and rules.isdisjoint(FAILING_WARNINGS)
-    ):
+    elif result.verdict.passed and corrected == saved.text and all(each.weight is Weight.NOTE for each in remaining):
         yield "no fix is needed; the procedure is unchanged"
     if has_unsafe_undo:
         yield "--fix does not correct the undo mode; correct the lines below by hand"

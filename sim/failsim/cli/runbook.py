@@ -37,7 +37,7 @@ from failsim.scripts.report.file_report import FileReport
 from failsim.scripts.report.formats import FORMATS
 from failsim.scripts.runbook.dependencies import with_dependencies
 from failsim.scripts.runbook.loading.line_by_line import RUNBOOK_FILE
-from failsim.scripts.runbook.procedure import PACE, PACES, Procedure
+from failsim.scripts.runbook.procedure import PACES, Procedure
 from failsim.scripts.runbook.search import watch_cases
 from failsim.syntax.sequences import select_instances
 from failsim.syntax.yaml_document import SIZE_LIMIT, ScenarioError, read_bytes
@@ -135,7 +135,7 @@ def _parse_variables(_context: click.Context, _option: click.Parameter, given: t
     epilog=options.examples(
         ("failsim runbook change.ps1", "get a first answer"),
         ("failsim runbook change.txt --cluster my.yaml", "check a procedure"),
-        ("failsim runbook change.txt --cluster my.yaml --check", "try every timing"),
+        ("failsim runbook change.txt --cluster my.yaml --check", "search without a limit"),
         ("failsim runbook change.txt --cluster cluster-NODE1", "use a collected cluster"),
         ("failsim runbook changes --cluster my.yaml", "check a folder"),
         ("failsim runbook - --cluster my.yaml", "read standard input"),
@@ -156,7 +156,7 @@ def _parse_variables(_context: click.Context, _option: click.Parameter, given: t
 @click.option(
     "--pace",
     metavar="TIME",
-    help=f"Delay between commands. Default: none for scripts; {PACE} for pasted commands ({PACES} with --check).",
+    help=f"Delay between commands. Default: none for scripts; {PACES} for pasted commands.",
 )
 @click.option("--call", metavar="COMMAND", help="Run COMMAND after a .ps1 or .psm1 has defined its functions.")
 @click.option(
@@ -178,7 +178,7 @@ def _parse_variables(_context: click.Context, _option: click.Parameter, given: t
 @click.option(
     "--any-owner/--no-any-owner", default=None, help="Pass only if the changes survive whichever node owns the roles."
 )
-@click.option("--check/--no-check", "every", default=None, help="Vary the timing, and check every outcome.")
+@click.option("--check/--no-check", "every", default=None, help="Check every timing without a limit of work.")
 @click.option(
     "--disturbed/--no-disturbed",
     default=None,

@@ -2,6 +2,7 @@
 
 from failsim.history import notes
 from failsim.history.account import Entry, Status
+from failsim.syntax.note_wording import Weight
 
 TYPE_CHANGE = "type-change"
 LIKELY_TYPO = "likely-typo"
@@ -24,8 +25,15 @@ NOT_REACHED = "not-reached"
 UNFINISHED = "unfinished"
 INCOMPLETE_CHECK = "incomplete-check"
 
-FAILING_WARNINGS = (QUORUM_LOST, LOST_UNDO)
-"""The findings that no verdict of a run has, and that fail a procedure even without `--strict`."""
+UNCHECKED = "unchecked"
+"""The `Entry.code` of a command that no case of a script reaches, if that rules out a pass."""
+
+WEIGHTS = {
+    **notes.WARNING_CODES,
+    **dict.fromkeys((QUORUM_LOST, LEFT_OFFLINE, LOST_UNDO, UNSAFE_UNDO), Weight.FAILURE),
+    ALREADY_SET: Weight.DOUBT,
+}
+"""The usual weight of each warning: those of a scenario, and those that only a procedure has."""
 
 RULE_OF_CODE = {
     "unlisted-key": "unknown-value",

@@ -30,11 +30,15 @@ LIMIT_REACHED = (
 
 @dataclass(slots=True)
 class Budget:
-    """`is_stated`: the user has set it, and so accepts a sample of timings in place of a proof."""
+    """`is_stated`: the user has set it, and so accepts a sample of timings in place of a proof.
+
+    `reason`: why a search stops at a limit that is not stated.
+    """
 
     total: int
     spent: int = 0
     is_stated: bool = True
+    reason: str = LIMIT_REACHED
 
     @property
     def left(self) -> int:
@@ -45,9 +49,9 @@ _BUDGET: ContextVar[Budget | None] = ContextVar("budget", default=None)
 
 
 @contextmanager
-def use_budget(total: int | None, *, is_stated: bool = True) -> Iterator[Budget | None]:
-    """Give the block this many units of work; None means no limit."""
-    token = _BUDGET.set(None if total is None else Budget(total, is_stated=is_stated))
+def use_budget(total: int | Budget | None, *, is_stated: bool = True) -> Iterator[Budget | None]:
+    """Give the block this many units of work, or what earlier blocks have left of a budget. None means no limit."""
+    token = _BUDGET.set(Budget(total, is_stated=is_stated) if isinstance(total, int) else total)
     try:
         yield _BUDGET.get()
     finally:
@@ -98,4 +102,4 @@ def explain_spent(share: float = 1) -> str:
     budget = _BUDGET.get()
     if budget is None or budget.spent < budget.total * share:
         return ""
-    return f"--budget {budget.total} was reached" if budget.is_stated else LIMIT_REACHED
+    return f"--budget {budget.total} was reached" if budget.is_stated else budget.reason

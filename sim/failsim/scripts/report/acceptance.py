@@ -1,4 +1,4 @@
-"""Applies suppressions and `--strict` to the result of a procedure.
+"""Applies suppressions, the weights of warnings and `--strict` to the result of a procedure.
 
 The judge applies suppressions to errors and inconclusive lines, in every run. Warnings are suppressed here.
 """
@@ -8,22 +8,36 @@ from dataclasses import dataclass
 
 from failsim.history.account import Suppression, find_suppression
 from failsim.json_types import JsonObject, without_empty
-from failsim.judge.result import Result
-from failsim.judge.rule_ids import (
-    ALREADY_SET,
-    CHECKPOINT_REMOVED,
-    FAILING_WARNINGS,
-    LOST_UNDO,
-    QUORUM_LOST,
-    UNSAFE_UNDO,
-)
+from failsim.judge import rule_ids
+from failsim.judge.result import Result, combine_results, decide
 from failsim.judge.verdict import Verdict
 from failsim.judge.wording import format_count, inflect
 from failsim.scripts.report.file_report import Suppressed
 from failsim.scripts.report.findings import NOT_REACHED, WARNING, LineFinding, findings
+from failsim.syntax.note_wording import Weight
+from failsim.syntax.sequences import distinct
 
 WARNINGS = (WARNING, NOT_REACHED)
-"""The values of `LineFinding.rule` that fail only with `--strict`."""
+"""The values of `LineFinding.rule` that count by their weight."""
+
+MAX_CLAUSES = 2
+
+_CLAUSES = {
+    rule_ids.QUORUM_LOST: "the cluster loses quorum",
+    rule_ids.LOST_UNDO: "the undo does not survive if the change has been made",
+    rule_ids.UNSAFE_UNDO: "the undo on {} {} not survive a failover",
+    rule_ids.ALREADY_SET: "{} writes data that is already there, and other data would not survive",
+    rule_ids.CHECKPOINT_REMOVED: "the checkpoint that {} removes is not added back",
+    rule_ids.UNVERIFIED_COPY: "{} uses a copy of the key that may be out of date",
+    rule_ids.NOT_REACHED: "a command that can lose a change was not checked",
+    rule_ids.INCOMPLETE_CHECK: "the check is incomplete",
+    rule_ids.INVALID_VALUE: "{} writes an invalid value",
+    rule_ids.LIKELY_TYPO: "a name on {} may be misspelled",
+    rule_ids.STALE_OVERWRITE: "an application overwrites a change",
+    rule_ids.CLUSTER_SERVICE_DISABLED: "the Cluster service no longer starts automatically",
+    rule_ids.MISSING_ON_REPLICA: "a change does not reach every replica",
+}
+"""The last line's clause for a warning that counts. It is filled with the line, and with "does" or "may"."""
 
 
 @dataclass(frozen=True)
@@ -36,38 +50,41 @@ class Acceptance:
     tolerated: int = 0
 
     def fails(self, warning: LineFinding) -> bool:
-        """Whether a warning fails the procedure. Some, such as a loss of quorum, do so even without `--strict`."""
-        return self.strict or warning.id in FAILING_WARNINGS
+        return self.strict or warning.weight is Weight.FAILURE
+
+    @property
+    def failures(self) -> list[LineFinding]:
+        return list(filter(self.fails, self.warnings))
+
+    @property
+    def doubts(self) -> list[LineFinding]:
+        return [warning for warning in self.warnings if warning.weight is Weight.DOUBT and not self.strict]
 
     def decide(self, passed: Result) -> Result:
-        return False if any(map(self.fails, self.warnings)) else passed
+        return combine_results(passed, decide(failures=self.failures, doubts=self.doubts))
 
     def conclude(self, passed: Result, summary: str) -> tuple[Result, str]:
-        """The result and its last line."""
-        parts = [summary.removesuffix(".")]
-        count = len(self.warnings)
-        if self.strict and count:
-            failing = f"{format_count(count, 'warning')} {inflect(count, 'fails', 'fail')} --strict"
-            if passed is False:
-                parts.append(failing)
-            else:  # the warnings are the reason for the failure, so they come first
-                parts.insert(0, failing)
-        rules = {warning.id for warning in self.warnings}
-        if LOST_UNDO in rules:  # the summary is about data that is already there, and would contradict this
-            parts = ["the undo does not survive if the change has been made"]
-        elif UNSAFE_UNDO in rules:
-            parts.append("the script's undo mode is not safe")
-        elif ALREADY_SET in rules:
-            parts.append("a write passes only because the data is already there")
-        if QUORUM_LOST in rules:
-            parts.insert(0, "the cluster loses quorum")
-        if CHECKPOINT_REMOVED in rules:
-            parts.append("a checkpoint can stay removed")
+        """The result and its last line. `passed` and `summary`: those of the changes alone."""
+        counted = (each for each in self.warnings if each.weight is not Weight.NOTE)
+        ordered = sorted(counted, key=lambda each: each.weight is not Weight.FAILURE)
+        parts = list(distinct(each.summary or _summarize(each) for each in ordered))[:MAX_CLAUSES]
+        if self.strict and (count := sum(each.weight is not Weight.FAILURE for each in self.warnings)):
+            parts.append(f"{format_count(count, 'warning')} {inflect(count, 'fails', 'fail')} --strict")
+
+        # What decides the result comes first. That the changes survive would contradict a warning that counts.
+        result = self.decide(passed)
+        if result is passed:
+            parts.insert(0, summary.removesuffix("."))
+        elif passed is None or not ordered:
+            parts.append(summary.removesuffix("."))
+
+        accepted = (*self.warnings, *(finding for finding, _ in self.suppressed))
+        parts += (each.summary for each in accepted if each.id == rule_ids.LEFT_OFFLINE and each.summary)
         if self.suppressed:
             parts.append(f"{format_count(len(self.suppressed), 'finding')} suppressed")
         if self.tolerated:
             parts.append(format_tolerated(self.tolerated))
-        return self.decide(passed), f"{'; '.join(parts)}."
+        return result, f"{'; '.join(distinct(parts))}."
 
     def to_json(self) -> JsonObject:
         """The keys to add to a result; none without suppressions and `--strict`."""
@@ -78,6 +95,11 @@ class Acceptance:
             "strict_failures": warnings if self.strict else [],
         }
         return without_empty(lists)
+
+
+def _summarize(warning: LineFinding) -> str:
+    clause = _CLAUSES.get(warning.id, "a change on {} may be lost")
+    return clause.format(warning.location, "does" if warning.weight is Weight.FAILURE else "may")
 
 
 def format_tolerated(count: int) -> str:

@@ -24,6 +24,7 @@ from failsim.scripts.report.changes import describe_changes, is_rollback, select
 from failsim.scripts.report.file_report import Suppressed
 from failsim.scripts.report.findings import WARNING, LineFinding, label_kind, locate_finding, select_lost_settings
 from failsim.scripts.report.reasons import Explanation, explain_change, explain_rejection
+from failsim.scripts.report.unanalyzed import find_unanalyzed_before
 from failsim.syntax.reason import get_argument
 from failsim.syntax.sequences import distinct
 
@@ -71,7 +72,7 @@ def list_failing_rows(verdict: Verdict) -> Iterator[FindingRow]:
 def list_surviving_rows(
     verdict: Verdict, others: Sequence[Verdict] = (), *, with_rollback: bool = True
 ) -> Iterator[FindingRow]:
-    """The changes that survive, unless their line was not analyzed or an input is missing. `others`: more cases."""
+    """The changes that survive, unless an unresolved line or a missing input may affect them. `others`: more cases."""
     if any(entry.code == MISSING_INPUT for entry in verdict.unresolved):
         return
 
@@ -80,7 +81,8 @@ def list_surviving_rows(
     described = {(run, change.write.id): change for run in runs for change in describe_changes(run)}
     for run, write in select_writes(runs):
         _, location, outcome, text = described[run, write.id]
-        if write.survives and location not in unresolved and (with_rollback or not is_rollback(run, write)):
+        is_certain = location not in unresolved and not find_unanalyzed_before(run, write)
+        if write.survives and is_certain and (with_rollback or not is_rollback(run, write)):
             shown = text + _ROLLBACK if is_rollback(run, write) else text
             yield FindingRow(location, outcome, shown, STYLES[write.fate])
 

@@ -1,17 +1,14 @@
 """A runbook's findings and notes, each with its location. `scripts.report.formats` renders them for editors and CI."""
 
 import os
-from collections.abc import Iterable, Iterator
+from collections.abc import Iterable, Iterator, Sequence
 from pathlib import PurePath
 from typing import NamedTuple
 
-from failsim.cluster.application import AnyBut
 from failsim.cluster.membership import QUORUM_LOST
 from failsim.history import events
 from failsim.history.account import NOT_UNDONE, NOTHING_CHECKED, REJECTED, Entry, Location
-from failsim.history.events import ProcessEnded
 from failsim.history.fates import Fate
-from failsim.history.notes import summarize_names
 from failsim.judge import rule_ids
 from failsim.judge.conditions import OwnerCondition
 from failsim.judge.failures.failure import Failure, Subject
@@ -19,13 +16,14 @@ from failsim.judge.fates.write_judgment import write_rule_id
 from failsim.judge.findings import warnings
 from failsim.judge.findings.lost_settings import LostSetting
 from failsim.judge.findings.uneven_nodes import list_uneven_nodes
-from failsim.judge.tracking.write_record import ONLINE
 from failsim.judge.verdict import Verdict
-from failsim.judge.wording import describe_bad_value, inflect, join_with_and
+from failsim.judge.wording import inflect, join_with_and
 from failsim.report import account
 from failsim.scripts.report.changes import describe_changes
+from failsim.scripts.report.offline import list_left_offline
 from failsim.syntax import lazy_re as re
-from failsim.syntax.sequences import distinct, select_keys
+from failsim.syntax.note_wording import Weight
+from failsim.syntax.sequences import distinct
 
 WARNING, NOT_RUN, NOT_REACHED = "warning", "not run", "not reached"
 """The rules for a likely mistake, a command that was not analyzed, and one that was not reached."""
@@ -44,18 +42,23 @@ _Mistake = tuple[Location | None, str, str]
 
 
 class LineFinding(NamedTuple):
-    """One finding. `rule` is a fate or one of the constants above. `id`: a key of `RULES`; empty for a note."""
+    """One finding. `rule` is a fate or one of the constants above. `id`: a key of `RULES`; empty for a note.
+
+    `weight`: what a warning or an unreached command does to the result. `summary`: its own clause in the last line.
+    """
 
     location: Location
     rule: str
     message: str
     id: str = ""
+    weight: Weight = Weight.NOTE
+    summary: str = ""
 
     @property
     def kind(self) -> str:
         """The fate, or the kind of finding, as people read it. SARIF's id for `not analyzed` stays `not-run`."""
-        if self.id in rule_ids.FAILING_WARNINGS:
-            return "error"
+        if self.rule == WARNING and self.weight is not Weight.NOTE:
+            return "error" if self.weight is Weight.FAILURE else "inconclusive"
         if self.rule != NOT_RUN:
             return self.rule
         kinds = {NOT_UNDONE: "not undone", NOTHING_CHECKED: "not checked", REJECTED: "may be rejected"}
@@ -67,9 +70,19 @@ class LineFinding(NamedTuple):
         return self.location, self.id
 
     @property
+    def as_note(self) -> LineFinding:
+        """The same warning for a run in which a command or the cluster is made to fail. The operator sees that."""
+        return self if self.id == rule_ids.QUORUM_LOST else self._replace(weight=Weight.NOTE, summary="")
+
+    @property
     def label(self) -> str:
         """The kind with its rule id, if it has one."""
         return label_kind(self.kind, self.id) if self.id else self.kind
+
+
+def make_warning(location: Location | None, message: str, rule: str) -> LineFinding:
+    """Return a warning with the usual weight of its rule."""
+    return LineFinding(location or FIRST_LINE, WARNING, message, rule, rule_ids.WEIGHTS[rule])
 
 
 def label_kind(kind: str, rule: str) -> str:
@@ -134,12 +147,15 @@ def list_warnings(verdict: Verdict) -> list[LineFinding]:
         for command, text in verdict.unverified_copies.items():
             mistakes.append((locations.get(command), text, rule_ids.UNVERIFIED_COPY))
         mistakes += list_uneven_nodes(verdict.monitor)
-    mistakes += _find_left_offline(verdict)
     mistakes += _find_quorum_loss(verdict)
     for note, command in verdict.monitor.facts.risky_commands.items():
         mistakes.append((locations.get(command), note.message, rule_ids.RISKY_SETTING))
 
-    return [LineFinding(location or FIRST_LINE, WARNING, text, rule) for location, text, rule in distinct(mistakes)]
+    found = [make_warning(*mistake) for mistake in distinct(mistakes)]
+    for left in list_left_offline(verdict):
+        warning = make_warning(left.location, left.message, rule_ids.LEFT_OFFLINE)
+        found.append((warning if left.is_unintended else warning.as_note)._replace(summary=left.summary))
+    return found
 
 
 def _find_quorum_loss(verdict: Verdict) -> Iterator[_Mistake]:
@@ -168,44 +184,6 @@ def _find_quorum_loss(verdict: Verdict) -> Iterator[_Mistake]:
             return
 
 
-def _find_left_offline(verdict: Verdict) -> Iterator[_Mistake]:
-    """The resources that were online at the start and are not at the end, grouped by the line that stopped them."""
-    offline = warnings.find_offline_before_failover(verdict.history)
-    stopped_early = select_keys(offline, verdict.resources)
-    down = dict.fromkeys(stopped_early, "Offline")
-    down |= {name: resource["state"] for name, resource in verdict.resources.items() if resource["state"] != ONLINE}
-    if not down:
-        return
-
-    # A misfit is a registry value that makes the resource's process crash.
-    misfits = {event.resource: event.misfit for event in verdict.history if isinstance(event, ProcessEnded)}
-    alike: dict[tuple[Location | None, str, str], list[str]] = {}
-    for name, command in (warnings.find_stopping_commands(verdict.history) | stopped_early).items():
-        misfit = misfits.get(name)
-        if misfit is not None and misfit.wanted == str(AnyBut(None)):
-            continue  # the case assumes this failure, so no line is to blame
-        if name in down and (misfit is not None or not verdict.monitor.is_disturbed):
-            why = "" if misfit is None else f" Its process crashes: {describe_bad_value(misfit)}."
-            location = None if command is None else verdict.monitor.locations.get(command)
-            alike.setdefault((location, down[name], why), []).append(name)
-
-    for (location, state, why), names in alike.items():
-        ending = f"at the end.{why}"
-        if location is None and not why and _are_online_until_fault(verdict, names):
-            ending = "after the simulated failover. Check whether the script leaves another node paused or stopped."
-        elif verdict.monitor.facts.stopped:
-            # A rollback's run is reported beside the normal one, which may leave everything online.
-            ending = f"after the script stops with an error.{why}"
-        text = f"{summarize_names(names)} {inflect(len(names), 'is', 'are')} {state} {ending}"
-        yield location, text, rule_ids.LEFT_OFFLINE
-
-
-def _are_online_until_fault(verdict: Verdict, resources: list[str]) -> bool:
-    before = events.list_before_fault(verdict.history)
-    states = {event.resource: event.state for event in before if isinstance(event, events.ResourceState)}
-    return len(before) < len(verdict.history) and all(states.get(name, ONLINE) == ONLINE for name in resources)
-
-
 def _convert_entries(entries: Iterable[Entry], rule: str) -> Iterable[LineFinding]:
     """A finding with this rule for each entry of the account, without duplicates."""
     converted = []
@@ -214,7 +192,9 @@ def _convert_entries(entries: Iterable[Entry], rule: str) -> Iterable[LineFindin
             continue
         location = entry.location if entry.location.line else FIRST_LINE
         own_rule = NOT_DECIDED if entry.is_about_cluster and rule == NOT_RUN else rule
-        converted.append(LineFinding(location, own_rule, account.describe_entry(entry), rule_ids.entry_rule_id(entry)))
+        weight = Weight.DOUBT if entry.code == rule_ids.UNCHECKED else Weight.NOTE
+        message = account.describe_entry(entry)
+        converted.append(LineFinding(location, own_rule, message, rule_ids.entry_rule_id(entry), weight))
     return dict.fromkeys(converted)
 
 
@@ -239,6 +219,26 @@ def merge_findings(
     merged += [*_convert_entries(unresolved, NOT_RUN), *_convert_entries(not_reached, NOT_REACHED)]
     merged += [LineFinding(FIRST_LINE, NOT_DECIDED, reason, rule_ids.INCOMPLETE_CHECK) for reason in left]
     return list(distinct(merged))
+
+
+def weigh_findings(shown: Iterable[LineFinding], weighed: Sequence[LineFinding]) -> list[LineFinding]:
+    """Combine the findings of the runs that a report shows with the warnings of all cases, whose weights count."""
+    heaviest: dict[tuple[Location, str], LineFinding] = {}
+    for warning in sorted(weighed, key=lambda each: (list(Weight).index(each.weight), not each.summary)):
+        heaviest.setdefault(warning.key, warning)
+
+    combined = []
+    for finding in shown:
+        other = heaviest.get(finding.key)
+        if finding.rule != WARNING:
+            combined.append(finding)
+        elif other is None:
+            combined.append(finding.as_note)
+        else:
+            is_alike = (other.weight, other.summary) == (finding.weight, finding.summary)
+            combined.append(finding if is_alike else other)
+    known = {finding.key for finding in combined}
+    return list(distinct((*combined, *(heaviest[each.key] for each in weighed if each.key not in known))))
 
 
 def notes(

@@ -37,6 +37,7 @@ from failsim.scripts.report.changes import is_rollback, select_writes
 from failsim.scripts.report.findings import FAILED, NOT_RUN, TOLERATED, WARNING, LineFinding
 from failsim.scripts.report.result_lines import summarize_procedure
 from failsim.scripts.report.runbook_result import strip_advice
+from failsim.scripts.report.unanalyzed import find_unanalyzed_before
 from failsim.scripts.report.uncertainty import describe_trigger, name_rollback
 from failsim.syntax.sequences import distinct
 
@@ -86,7 +87,7 @@ def render_procedure_page(
     verdict = strip_advice(verdict) if recommended else verdict
     lines = text.splitlines()
     writes = select_writes([verdict, *others])
-    marks = _mark_lines(verdict, [write for _, write in writes], acceptance, checked)
+    marks = _mark_lines(verdict, writes, acceptance, checked)
 
     parts = [_render_overview(verdict, writes, marks, outage)]
     if recommended:
@@ -239,7 +240,7 @@ def _summarize(verdict: Verdict, conditions: Sequence[OwnerCondition], proved: R
 
 
 def _mark_lines(
-    verdict: Verdict, writes: Sequence[WriteVerdict], acceptance: Acceptance, checked: Sequence[LineFinding]
+    verdict: Verdict, writes: _Writes, acceptance: Acceptance, checked: Sequence[LineFinding]
 ) -> dict[int, _Mark]:
     """Return the mark of each line. A called file counts at the line that calls it.
 
@@ -259,10 +260,14 @@ def _mark_lines(
             worst = _Mark(kind, outcome, notes)
         marks[location.main_line] = worst._replace(notes=before.notes + notes) if always and before else worst
 
-    for write in writes:
+    unanalyzed = {write.location: find_unanalyzed_before(run, write) for run, write in writes}
+    for _, write in writes:
         if write.suppressed:
             continue
         why = write.doubt or ("" if write.survives else write.why[-1])
+        if earlier := unanalyzed.get(write.location):
+            mark(write.location, "unclear", "inconclusive", f"{earlier.location} was not analyzed, and may affect it")
+            continue
         mark(write.location, "passed" if write.survives or write.disputed else "failed", str(write.fate), why)
     for failure in verdict.failed:
         mark(failure.location, "failed", str(Fate.REJECTED), failure.why)
@@ -285,8 +290,9 @@ def _mark_lines(
     for entry in (*verdict.not_reached, *verdict.assumptions):
         mark(entry.location, "", str(entry.status), _describe_reason(entry))
     for finding in acceptance.warnings:
-        kind = "failed" if acceptance.fails(finding) else ""
-        mark(finding.location, kind, finding.rule, finding.message, always=finding.rule == WARNING)
+        kind = "unclear" if finding in acceptance.doubts else ""
+        kind = "failed" if acceptance.fails(finding) else kind
+        mark(finding.location, kind, finding.kind, finding.message, always=finding.rule == WARNING)
     return marks
 
 

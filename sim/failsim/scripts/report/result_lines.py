@@ -11,10 +11,7 @@ from collections.abc import Iterable, Iterator, Mapping, Sequence
 
 from msgspec.structs import replace
 
-from failsim.history.account import (
-    REJECTED,
-    Entry,
-)
+from failsim.history.account import REJECTED
 from failsim.history.fates import Fate
 from failsim.judge.conditions import OwnerCondition
 from failsim.judge.failures.failure import Subject
@@ -23,7 +20,7 @@ from failsim.judge.result import combine_results
 from failsim.judge.verdict import Verdict
 from failsim.judge.wording import format_count, inflect
 from failsim.report import account
-from failsim.report.last_line import count_lines, describe_unresolved, join_clauses, locate_entries
+from failsim.report.last_line import describe_unresolved, join_clauses, locate_entries
 from failsim.scripts.report.checked_timings import CheckedTimings
 from failsim.scripts.report.findings import select_lost_settings
 from failsim.scripts.report.pair_summary import PairSummary
@@ -43,7 +40,7 @@ def summarize_procedure(verdict: Verdict, conditions: Sequence[OwnerCondition] =
         summary = account.summarize_no_writes(verdict).removesuffix(".")
         return join_clauses(summary[0].lower() + summary[1:] + _describe_owners("; this assumes that", conditions))
 
-    return join_clauses(_describe_survivors(verdict, conditions), *_count_not_reached(verdict.not_reached))
+    return join_clauses(_describe_survivors(verdict, conditions))
 
 
 def _describe_survivors(verdict: Verdict, conditions: Sequence[OwnerCondition]) -> str:
@@ -87,7 +84,7 @@ def summarize_check(
     checks = (result, *disturbed.values())
     passed = combine_results(*(check.passed for check in checks))
     if passed:
-        return join_clauses(_describe_pass(checks, conditions, other, pairs), *_count_not_reached(result.not_reached))
+        return join_clauses(_describe_pass(checks, conditions, other, pairs))
 
     doubts = list(describe_unresolved(entry for check in checks for entry in check.unresolved))
     if any(check.unfinished for check in checks):
@@ -224,11 +221,6 @@ def _describe_failures(verdict: Verdict) -> Iterator[str]:
         yield "the procedure does not finish"
     if verdict.uncertainty.cases and (more := len(verdict.uncertainty.cases.more_failures)):
         yield f"{format_count(more, 'more line')} {inflect(more, 'fails', 'fail')} in other cases"
-
-
-def _count_not_reached(entries: Iterable[Entry]) -> Iterator[str]:
-    if count := count_lines(entries):
-        yield f"{format_count(count, 'line')} did not run"
 
 
 def _describe_owners(lead_in: str, conditions: Iterable[OwnerCondition]) -> str:

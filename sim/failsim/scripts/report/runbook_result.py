@@ -1,7 +1,8 @@
 """The result of `failsim runbook` in the terminal: findings, reasons, the fix, assumptions, and the last line.
 
 `_show` gives the order of the sections. Throughout, `result` is the check without a disturbance, `disturbed` has the
-check under each disturbance, and `checks` are all of them, `result` first. Without --check, `result` has a single run.
+check under each disturbance, and `checks` are all of them, `result` first. Without --check, `result` has a single run
+unless other timings add to it.
 `other` is "other " if a comment suppresses an error, so that a pass reads "no other change is lost"; else it is empty.
 """
 
@@ -53,6 +54,7 @@ from failsim.scripts.report.findings import NOT_REACHED
 from failsim.scripts.report.pair_summary import PairSummary
 from failsim.scripts.report.reasons import drop_settled_doubts
 from failsim.scripts.report.result_lines import summarize_check
+from failsim.scripts.report.unanalyzed import find_unanalyzed_before
 from failsim.scripts.report.uncertainty import (
     describe_cases,
     describe_unfinished,
@@ -209,9 +211,7 @@ def _show(
     # What to do about them.
     _show_search_hints(checks, context.slow_lines, out)
     _show_window_advice([window for check in disturbed.values() for window in check.windows], out)
-    terminal.show_conditions(
-        context.conditions, out, passed=result.run is not None or all(check.passed for check in checks)
-    )
+    terminal.show_conditions(context.conditions, out, passed=summary.passed is True)
     _show_fix(
         verdict if result.shortest is None else result.shortest, context, out, min(limit or MAX_ADVISED, MAX_ADVISED)
     )
@@ -465,7 +465,7 @@ def _show_fix(verdict: Verdict, context: RunbookContext, out: Console, advised: 
         first = {
             write.location: write
             for write in reversed(verdict.listed_writes)
-            if not (write.survives or write.suppressed)
+            if not (write.survives or write.suppressed or find_unanalyzed_before(verdict, write))
         }
         for write in sorted(first.values(), key=lambda write: write.id)[:advised]:
             if write.advice or write.advised.fix:

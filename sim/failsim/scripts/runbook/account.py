@@ -22,6 +22,7 @@ from failsim.judge.wording import join_with_and
 from failsim.scenario.model import Scenario
 from failsim.scripts.runbook.case import SKIPPED, CheckedCase
 from failsim.scripts.runbook.search import NO_TIME_FOR_OWNERS, OUT_OF_TIME, Searched
+from failsim.scripts.runbook.unchecked import mark_unchecked
 from failsim.syntax import lazy_re as re
 from failsim.syntax.reason import HarmlessOffer, Reason, get_argument, get_kind
 from failsim.syntax.sequences import distinct
@@ -57,7 +58,10 @@ def merge_accounts(searched: Searched, main: CheckedCase, *, fails: bool, may_st
         for entry in case.outcome.assumptions
         if not (entry.is_about_cluster or (get_kind(entry.why) == account.INITIAL_STATE.kind and case.forced_failures))
     )
-    return account.merge_sites((*unresolved, *_first_for_each_command(not_reached), *assumed))
+    not_reached = _first_for_each_command(not_reached)
+    if not_reached and not may_stop:
+        not_reached = mark_unchecked(not_reached, cases)
+    return account.merge_sites((*unresolved, *not_reached, *assumed))
 
 
 def list_unknown(case: CheckedCase) -> list[Entry]:

@@ -10,7 +10,7 @@ from __future__ import annotations
 
 import re
 from collections import Counter
-from collections.abc import Iterable, Iterator, Sequence
+from collections.abc import Iterable, Iterator, Mapping, Sequence
 
 from failsim.history.account import CONDITIONAL, MAYBE_REJECTED, Entry, Location, Status
 from failsim.history.inquiry import MAX_OCCURRENCES
@@ -22,7 +22,7 @@ from failsim.judge.wording import join_with_and
 from failsim.scenario.cases import CHECKPOINT
 from failsim.scripts.report.findings import WARNING, LineFinding, list_warnings
 from failsim.scripts.runbook.case import Action, CheckedCase, find_command, is_probe
-from failsim.syntax.reason import Reason
+from failsim.syntax.reason import Reason, get_argument
 from failsim.syntax.sequences import distinct, group_pairs
 
 MAX_WAYS = 3
@@ -160,14 +160,25 @@ def _is_refused(case: CheckedCase, location: Location) -> bool:
 
 
 def list_case_warnings(cases: Sequence[CheckedCase]) -> Iterator[LineFinding]:
-    """Yield the warnings of the cases that end without an error, each with its condition unless all of them have it."""
-    finished = [case for case in cases if not case.stopped]
-    cases_by_warning = group_pairs((warning, case) for case in finished for warning in list_warnings(case.verdict))
+    """Yield the warnings of the cases that end without an error, each with its condition unless all of them have it.
 
-    for warning, warned in cases_by_warning.items():
+    A warning has its weight only if it needs no failed command, as in a scenario.
+    """
+    finished = [case for case in cases if not case.stopped]
+    found = ((warning, case) for case in finished for run in case.verdicts for warning in list_warnings(run))
+
+    for warning, warned in group_pairs(distinct(found)).items():
+        if all(case.forced_errors for case in warned):
+            warning = warning.as_note
         if condition := describe_when(warned, finished):
-            warning = warning._replace(message=f"{warning.message.removesuffix('.')} if {condition}.")
+            warning = warning._replace(message=add_condition(warning.message, condition))
         yield warning
+
+
+def add_condition(message: str, condition: str) -> str:
+    """Complete the first part of a message. Any `fix` that is among its arguments stays last."""
+    fix = get_argument(message, "fix") or ""
+    return f"{message.removesuffix(fix).removesuffix('.')} if {condition}.{fix}"
 
 
 def list_gap_warnings(gaps: Iterable[Question]) -> Iterator[LineFinding]:
@@ -191,8 +202,13 @@ def _explain_condition(ways: Sequence[_Way], outcome: str, *, is_change: bool) -
     return Reason.of(CONDITIONAL, subject=subject, outcome=outcome, condition=condition)
 
 
-def explain_disputes(actions: Sequence[Action], cases: Sequence[CheckedCase]) -> Uncertainty:
-    """Return the alternatives and the entries for the actions that fail in only some of the cases that do them."""
+def explain_disputes(
+    actions: Sequence[Action], cases: Sequence[CheckedCase], unanalyzed: Mapping[Action, Entry]
+) -> Uncertainty:
+    """Return the alternatives and the entries for the actions whose failure is not certain.
+
+    `unanalyzed`: the earlier line that might prevent it. Any other action fails in only some of the cases that do it.
+    """
     ways_to_fail = {}
     for action in actions:
         succeeding = [case for case in cases if case.runs(action) and not case.fails(action)]
@@ -225,8 +241,13 @@ def explain_disputes(actions: Sequence[Action], cases: Sequence[CheckedCase]) ->
             outcome = f"fails ({result.outcome})"
 
         why = _explain_condition(ways, outcome, is_change=bool(action.change))
-        entries[location] = Entry(Status.UNRESOLVED, location, text, why, _choose_remedy(ways, holder_facts))
+        remedy = _choose_remedy(ways, holder_facts)
         condition = _describe(ways) or UNKNOWN_CONDITION
+        if earlier := unanalyzed.get(action):
+            condition = f"{earlier.location}, which was not analyzed, does not prevent that"
+            why = Reason.of(CONDITIONAL, subject="this change is", outcome=outcome, condition=condition)
+            remedy = f"resolve {earlier.location}, and check again"
+        entries[location] = Entry(Status.UNRESOLVED, location, text, why, remedy)
         alternatives.append(uncertainty.Alternative(condition, False, f"{subject} {outcome}", by_holder=False))
     return Uncertainty(alternatives=tuple(alternatives), settle=comparison.settle, disputes=tuple(entries.values()))
 

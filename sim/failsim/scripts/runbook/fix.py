@@ -91,7 +91,7 @@ from failsim.scripts.runbook.repair.rewrites import enable_what_if
 from failsim.scripts.runbook.result import Correction
 from failsim.scripts.runbook.rule import Decision
 from failsim.scripts.runbook.search import Answers, CaseSearch, RunSettings, report_work
-from failsim.scripts.runbook.timings import list_race_free, needs_timings
+from failsim.scripts.runbook.timings import has_open_timing, list_race_free
 from failsim.syntax.code_text import has_verb
 from failsim.syntax.reason import get_argument
 from failsim.syntax.sequences import distinct
@@ -317,15 +317,15 @@ def give_up(text: str, original: Decision, reason: str) -> Correction:
     return Correction(text, original.verdict, refusal=reason + _offer_recipe(verdicts), lines=tuple(lines))
 
 
-def can_lose_setting(result: Decision, confirm_timings: Callable[[Decision], Decision]) -> bool:
+def can_lose_setting(result: Decision, search_timings: Callable[[Decision], Decision]) -> bool:
     """Whether a text adds a checkpoint from an outdated copy in some timing, as when a failing role moves meanwhile."""
     spans = (span for case in result.cases for span in case.verdict.reading.spans)
-    if not (any(span.last is not None for span in spans) and needs_timings(result)):
+    if not (any(span.last is not None for span in spans) and has_open_timing(result)):
         return False
     if result.cases[0].routine_lines and set(list_race_free(result)) == set(result.cases):
         return False  # each checkpoint is added from a current copy
     outdated = decide(CaseSearch(with_outdated_copies(result.scenario), result.settings))
-    runs = (run for case in confirm_timings(outdated).cases for run in case.verdicts)
+    runs = (run for case in search_timings(outdated).cases for run in case.verdicts)
     return any(lost.cause == Cause.CHECKPOINT_ROLLED_BACK for run in runs for lost in run.lost_settings)
 
 

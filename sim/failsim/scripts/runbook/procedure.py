@@ -15,7 +15,6 @@ from msgspec.structs import replace
 
 from failsim.cluster.transitions import initial_cluster
 from failsim.commands.transcript import decode_transcript
-from failsim.driver.handlers.scripting.varied_times import WAIT_LIMIT
 from failsim.explore.check import skip_check
 from failsim.explore.check_result import Check
 from failsim.explore.checker.search import AT_MOST
@@ -25,6 +24,7 @@ from failsim.explore.runs.rerun import run_scenario
 from failsim.history.account import GUESSED_OWNER, NOT_UNDONE, WRONG_KEY
 from failsim.judge.conditions import OwnerCondition
 from failsim.judge.verdict import Verdict
+from failsim.judge.wording import format_line_ranges
 from failsim.limits.time_limit import Limits, check_within
 from failsim.report.availability.run import describe_interruptions
 from failsim.scenario.cases import get_failing_node
@@ -56,14 +56,15 @@ from failsim.scripts.runbook.loading.line_by_line import RUNBOOK_FILE
 from failsim.scripts.runbook.loading.load import find_header_node
 from failsim.scripts.runbook.masked_values import note_masked_values
 from failsim.scripts.runbook.options import ProcedureOptions
+from failsim.scripts.runbook.other_runs import OtherRuns
 from failsim.scripts.runbook.owner_conditions import list_conditions
 from failsim.scripts.runbook.owners import OtherOwners, decide, find_worst, try_other_owners
 from failsim.scripts.runbook.removals import list_removal_warnings
 from failsim.scripts.runbook.result import Correction, ProcedureResult, list_check_warnings
 from failsim.scripts.runbook.rule import Decision, collect_notes, list_checks
-from failsim.scripts.runbook.search import CaseSearch, CheckCase, Measured, RunSettings, report_work
-from failsim.scripts.runbook.timings import describe_timings, find_delayed_failure, list_race_free, needs_timings
-from failsim.scripts.runbook.undo import UndoCheck, check_undo_modes
+from failsim.scripts.runbook.search import CaseSearch, CheckCase, RunSettings, report_work
+from failsim.scripts.runbook.timings import describe_timings, find_delayed_failure, has_open_timing, search_timings
+from failsim.scripts.runbook.undo import check_undo_modes
 from failsim.scripts.runbook.workers import SearchWorkers
 from failsim.scripts.secret_inputs import SecretMasker, get_shell
 from failsim.syntax.sequences import distinct
@@ -78,8 +79,6 @@ TRIALS, TRIAL_LINES = (12, 60), 800
 SEARCH_FURTHER = "A quick search found no fix. Add --fix for a full search."
 
 NO_TIME_FOR_FIX = "No time was left to search for a fix. Raise --within."
-
-WHY_TIMINGS = "The timings were checked because the script does not wait for a role, or leaves its destination open."
 
 HAS_SUPPRESSIONS = (
     "--fix does not rewrite a procedure that has 'failsim: ignore' comments, because it could change what they accept; "
@@ -120,7 +119,7 @@ class Procedure:
         self._versions: dict[str, Scenario] = {}  # the results of `single_run`, by text
         self._searches: dict[str, CaseSearch] = {}  # those of the corrections, by text
         self._plain: dict[str, Decision] = {}  # the results of `decide_once`, by text
-        self._confirmed: dict[str, Decision] = {}  # the same in every timing
+        self._checked: dict[str, Decision] = {}  # the same in every timing
         self._other_owners: dict[str, OtherOwners] = {}  # the same with other owners
 
     def scenario(self, text: str | bytes, cluster: Scenario | None = None, *, single: bool = False) -> Scenario:
@@ -161,6 +160,7 @@ class Procedure:
         *,
         single: bool = False,
         inputs: Inputs | None = None,
+        pace: str | None = None,
     ) -> Scenario:
         # Other versions of the text probably end with the same failover, and that guess saves each a run.
         is_built = "own_scenario" in vars(self)  # a cached property is stored there
@@ -171,7 +171,7 @@ class Procedure:
             inputs or self._inputs,
             on=on,
             each_node=self.options.each_node,
-            pace=None if single and self.options.every else self.pace,
+            pace=None if single and self.options.every else pace or self.pace,
             failing=get_failing_node(self.own_scenario) if is_built else None,
             masker=self._masker,
         )
@@ -205,41 +205,29 @@ class Procedure:
             self._plain[text] = decide(search or CaseSearch(scenario, settings))
         return self._plain[text]
 
-    def confirm_timings(self, decision: Decision) -> Decision:
-        """Check every timing of a script that may pass by luck. Keep the decision if none has a problem or a limit."""
-        if self.options.seed is not None or not is_script(self.file) or not needs_timings(decision):
-            return decision
-        # By the identity of a case's scenario, which the search keeps. None: its timings cannot matter.
-        checks: dict[int, Measured | None] = {id(case.scenario): None for case in list_race_free(decision)}
-        if len(checks) == len(decision.cases):
-            return decision
-
-        def check_case(case: Scenario) -> Measured | None:
-            if id(case) not in checks:
-                checks[id(case)] = self._check_case(case)
-            return checks[id(case)]
-
-        while True:
-            searched = decision.searched.search.search(decision.searched.owners, check_case)
-            checked = Decision(searched, decision.may_stop, decision.note)
-            is_complete = not any(check.unfinished for check, _ in filter(None, checks.values()))
-            if is_complete and checked.finds_no_problem and WAIT_LIMIT not in checked.outcome.assumptions:
-                return decision
-            main = id(checked.main.scenario)
-            if main not in checks or checks[main] is not None:
-                return checked
-            del checks[main]  # the report describes the timings of the main case
+    def _search_timings(self, once: Decision, build: Callable[..., Scenario] | None = None) -> Decision:
+        """Complete a decision in one timing, unless a seed selects that. `build`: `_build` with its arguments."""
+        if self.options.seed is not None:
+            return once
+        has_range = build and self.pace is None and not (is_script(self.file) or once.certain)
+        ranged = self._start_search(build(pace=PACES)) if build and has_range else None
+        return search_timings(once, self.explore, ranged)
 
     def check_timings(self, text: str) -> Check | None:
         """Check every timing of a text. Without `--check`, None unless that shows a problem that one timing hides."""
         if self.options.every:
             return self.decide(self.scenario(text), every=True).check
-        return self._confirm_text(text).check
+        return self._decide_in_every_timing(text).check
 
-    def _confirm_text(self, text: str) -> Decision:
-        if text not in self._confirmed:
-            self._confirmed[text] = self.confirm_timings(self.decide_once(text))
-        return self._confirmed[text]
+    def _decide_in_every_timing(self, text: str) -> Decision:
+        if text not in self._checked:
+            self._checked[text] = self._search_timings(self.decide_once(text), self._bind(text))
+        return self._checked[text]
+
+    def _bind(
+        self, text: str | bytes, cluster: Scenario | None = None, inputs: Inputs | None = None
+    ) -> Callable[..., Scenario]:
+        return partial(self._build, text, cluster, self._host, inputs=inputs)
 
     def explore(self, scenario: Scenario, *, optional: bool = False, merge: StartMerging | None = None) -> Check:
         """Check every schedule of one case. After `--within`, check one schedule, or none if `optional`."""
@@ -281,6 +269,9 @@ class Procedure:
                     text, original.verdict, refusal=f"{refusal}; {each.remedy}" if original.passed is False else ""
                 )
 
+        if original.after_unanalyzed and not original.certain:
+            return Correction(text, original.verdict, refusal=_ask_to_resolve(original))
+
         try:
             correction = fix.search_fix(text, original, self.single_run, trials, self._searches)
             if correction is None or trials is not None or not correction.keeps_everything:
@@ -291,24 +282,34 @@ class Procedure:
                 delayed = find_delayed_failure(once)
                 if delayed is not None and delayed.lost_settings:
                     return fix.refuse_outdating(text, original)
-                if delayed is not None or (checked := self._confirm_text(correction.text)).certain or checked.disputed:
+                if (
+                    delayed is not None
+                    or (checked := self._decide_in_every_timing(correction.text)).certain
+                    or checked.disputed
+                ):
                     return fix.give_up(text, original, "a change is still lost in some timings after each correction")
-                if fix.can_lose_setting(once, self.confirm_timings):
+                if fix.can_lose_setting(once, self._search_timings):
                     return fix.refuse_outdating(text, original)
-            elif self.options.every and self.pace:  # nothing is lost at the default pace, so try that of the check
-                paced = fix.find_correction(text, self.scenario, self.options.policy)
+            elif self._fails_at_another_pace(text):
+                build = partial(self._build, cluster=None, on=self._host, pace=None if self.pace else PACES)
+                paced = fix.find_correction(text, build, self.options.policy)
                 if paced.summary and paced.keeps_everything:
                     return paced
         except OutOfTimeError as reason:
             return Correction(text, original.verdict, refusal=f"none was found before {reason}")
         return correction
 
+    def _fails_at_another_pace(self, text: str) -> bool:
+        if self.options.every:
+            return bool(self.pace)
+        return not is_script(self.file) and self._decide_in_every_timing(text).passed is False
+
     def owner_conditions(self, text: str) -> Sequence[OwnerCondition]:
         """The owners on which a pass of this text depends."""
         return tuple(list_conditions(self.decide_once(text), self._try_text_with_other_owners(text)))
 
     def check_ways_out(self, text: str, verdict: Verdict) -> tuple[list[LineFinding], Verdict]:
-        """Return the warnings about a text's undo mode and early exits, which no single run of it shows.
+        """Return the warnings of a text's cases, undo mode, switches and early exits, which no single run shows.
 
         Also return its `verdict`, without the "not reached" lines that the undo has run.
         """
@@ -316,7 +317,11 @@ class Procedure:
         removals = list_removal_warnings([stated, *self._try_text_with_other_owners(text).decisions])
         undo = self._check_undo_modes(text, stated, removals)
         revised = dataclasses.replace(stated, revised=undo.not_reached)
-        return removals + undo.warnings, revised.verdict if undo.not_reached else verdict
+        return [
+            *removals,
+            *list_case_warnings(stated.cases),
+            *undo.warnings,
+        ], revised.verdict if undo.not_reached else verdict
 
     def _try_text_with_other_owners(self, text: str) -> OtherOwners:
         if text not in self._other_owners:
@@ -342,7 +347,10 @@ class Procedure:
         stated = self.decide(self.own_scenario, every=options.every)
         if not options.every and options.seed is None:
             self._plain[self.text] = stated  # the search for a fix starts from the same result
-        stated = self.confirm_timings(stated)
+        build = self._bind(self.data)
+        stated = self._search_timings(stated, build)
+        if not options.every:
+            self._checked[self.text] = stated
 
         # The stated owners come first: their runs show which roles matter, and only a pass needs other owners.
         check_case = self._check_case if options.every and options.any_owner else None
@@ -350,7 +358,7 @@ class Procedure:
         decision = stated
         other_owners = []
         if options.any_owner:  # the other owners are part of the result, and not only conditions of it
-            other_owners = owners.decisions = list(map(self.confirm_timings, owners.decisions))
+            other_owners = owners.decisions = [self._search_timings(each, build) for each in owners.decisions]
             decision = find_worst([stated, *owners.problems], complete=owners.complete)
         elif not owners.complete and is_out_of_time():  # an owner that was not tried may be a condition of the pass
             decision = find_worst([stated], complete=False)
@@ -398,11 +406,11 @@ class Procedure:
             others={name: result.others for name, result in results.items()},
             warnings=(
                 *(each for each in removals if each.location not in not_undone),
-                *(list_case_warnings(decision.cases) if len(decision.cases) > 1 else ()),
+                *(warning for each in (decision, *other_owners) for warning in list_case_warnings(each.cases)),
                 *list_gap_warnings(decision.searched.gaps),
                 *undo.warnings,
             ),
-            is_check_implied=decision.check is not None and not options.every,
+            is_check_stated=options.every,
             sha256=self._hash_file(),
         )
 
@@ -418,6 +426,8 @@ class Procedure:
         may_be_lost = bool(result.outcome.uncertainty.alternatives)
         if not (result.outcome.passed is False or may_be_lost):
             return result
+        if result.outcome.passed is None and self.decide_once(self.text).after_unanalyzed:
+            return result  # the loss is not certain
         if result.context.conditions:  # a correction for one owner would break the procedure for the other
             return result
         if result.scenario.suppressions or any(check.interrupted for check in result.checks):
@@ -433,10 +443,8 @@ class Procedure:
         fixed = self.correct(self.text, trials if is_quick else None)
         advice = SEARCH_FURTHER if fixed is None else describe_fix(fixed)
         if fixed and fixed.summary and not fixed.refusal:
-            if is_quick and is_script(self.file) and needs_timings(self.decide_once(fixed.text)):
-                advice += (
-                    " That is tested with one timing. If it holds in the others, --fix gives the corrected script."
-                )
+            if is_quick and has_open_timing(self.decide_once(fixed.text)):
+                advice += " --fix checks that in every timing, and prints the corrected procedure if it passes."
             else:
                 advice += " --fix prints the corrected procedure."
                 if may_be_lost and fixed.keeps_everything:
@@ -472,15 +480,15 @@ class Procedure:
             search = self._start_search(replace(search.scenario, suppressions=used))
         return try_other_owners(stated, search, check, every=every)
 
-    def _check_undo_modes(self, text: str | bytes, decision: Decision, removals: Sequence[LineFinding]) -> UndoCheck:
+    def _check_undo_modes(self, text: str | bytes, decision: Decision, removals: Sequence[LineFinding]) -> OtherRuns:
         """`removals`: the warnings about checkpoints without the mode. A line that both run needs only one."""
 
         def decide_with(cluster: Scenario, inputs: Inputs) -> Decision:
-            scenario = self._build(text, cluster, self._host, inputs=inputs)
-            return self.confirm_timings(self.decide(scenario, every=self.options.every))
+            build = self._bind(text, cluster, inputs)
+            return self._search_timings(self.decide(build(), every=self.options.every), build)
 
-        if not is_script(self.file) or is_out_of_time() or decision.is_interrupted:
-            return UndoCheck()
+        if is_out_of_time() or decision.is_interrupted or not decision.scenario.scripts:
+            return OtherRuns()
         undo = check_undo_modes(decision, self.cluster, decide_with)
         known = {warning.key for warning in removals}
         undo.warnings = [warning for warning in undo.warnings if warning.key not in known]
@@ -527,7 +535,7 @@ class Procedure:
         conditions: Sequence[OwnerCondition],
         slow_lines: Sequence[str],
         pairs: PairSummary | None,
-        undo: UndoCheck,
+        undo: OtherRuns,
     ) -> RunbookContext:
         scenario = decision.main.scenario
         script = find_script(scenario)
@@ -546,10 +554,10 @@ class Procedure:
 
         pace = ""  # a script runs without pauses, unless a pace is given
         if self.pace is not None or not is_script(self.file):
-            pace = _in_words(PACE if self.pace is None else self.pace)
-        timings = () if decision.check is None else describe_timings(scenario, pace)
-        if timings and not self.options.every:
-            timings = (WHY_TIMINGS, *timings)
+            usual = PACES if self.options.seed is None and (decision.check is not None or decision.passed) else PACE
+            pace = _in_words(usual if self.pace is None else self.pace)
+        is_searched = decision.check is not None or (decision.passed and self.options.seed is None)
+        timings = describe_timings(scenario, pace) if is_searched else ()
 
         return RunbookContext(
             where=where,
@@ -570,6 +578,11 @@ class Procedure:
             timings=timings,
             notes=(*collect_notes(decision, disturbed), *undo.notes, *note_masked_values(decision)),
         )
+
+
+def _ask_to_resolve(decision: Decision) -> str:
+    lines = format_line_ranges({entry.location.main_line for entry in decision.after_unanalyzed.values()})
+    return f"the loss depends on {lines}, which could not be analyzed; resolve that first"
 
 
 def describe_fix(fixed: Correction) -> str:

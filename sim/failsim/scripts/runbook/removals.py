@@ -2,7 +2,8 @@
 
 An error that ends a script is no finding, but the missing checkpoint outlasts it. So this looks further than the rule
 for the result does: at the trials that do not count, at other owners, and at the last resorts (see `failures`), which
-the search tries only to reach a write. None of these cases can change the result; they can only add the warning.
+the search tries only to reach a write. The warning is only a note if the script reports an error on each of those ways
+out, or if they need another owner.
 """
 
 import re
@@ -16,7 +17,7 @@ from failsim.judge import rule_ids
 from failsim.judge.findings.warnings import list_permanent_removals
 from failsim.judge.wording import join_with_and
 from failsim.registry import KeyPath, as_typed
-from failsim.scripts.report.findings import WARNING, LineFinding
+from failsim.scripts.report.findings import LineFinding, make_warning
 from failsim.scripts.runbook.case import CheckedCase
 from failsim.scripts.runbook.conditions import UNKNOWN_CONDITION, describe_when
 from failsim.scripts.runbook.owners import list_moves
@@ -52,7 +53,10 @@ def list_removal_warnings(decisions: Sequence[Decision]) -> list[LineFinding]:
                 condition = _describe_exits(exits, adding, searched)
                 problem = f"The checkpoint of {resource} on {as_typed(key)} stays removed if {condition}."
                 message = f"{problem} Add it back on every path."
-                warnings[removal] = LineFinding(location, WARNING, message, rule_ids.CHECKPOINT_REMOVED)
+                warning = make_warning(location, message, rule_ids.CHECKPOINT_REMOVED)
+                is_reported = all(case.reports_failure(searched.cases[0]) or case.stopped for case in exits)
+                is_stated = searched is decisions[0].searched
+                warnings[removal] = warning if is_stated and not is_reported else warning.as_note
     return list(warnings.values())
 
 

@@ -15,7 +15,7 @@ from failsim.json_types import Frozen, JsonObject
 from failsim.judge.conclusion import Concluded, Conclusion
 from failsim.judge.loss_windows.loss_window import LossWindow, Windows, count_tolerated
 from failsim.judge.result import combine_results
-from failsim.judge.rule_ids import FAILING_WARNINGS, LOST_UNDO, QUORUM_LOST
+from failsim.judge.rule_ids import LOST_UNDO, QUORUM_LOST, UNSAFE_UNDO
 from failsim.judge.verdict import Verdict
 from failsim.judge.wording import RESULT_WORDS, describe_disturbance, format_line_ranges
 from failsim.limits.time_limit import Limits
@@ -36,6 +36,7 @@ from failsim.scripts.report.findings import (
     list_warnings,
     merge_findings,
     notes,
+    weigh_findings,
 )
 from failsim.scripts.report.pair_summary import PairSummary
 from failsim.scripts.report.runbook_result import (
@@ -48,8 +49,12 @@ from failsim.scripts.report.runbook_result import (
 from failsim.scripts.report.uncertainty import describe_cases, describe_unfinished, list_unfinished_warnings
 from failsim.scripts.runbook.case import list_example_tokens
 from failsim.scripts.secret_inputs import SecretMasker, get_shell
+from failsim.syntax.note_wording import Weight
 from failsim.syntax.reprs import make_result_repr
 from failsim.syntax.sequences import distinct
+
+_SUBJECTS = {QUORUM_LOST: "quorum", LOST_UNDO: "undo", UNSAFE_UNDO: "undo"}
+"""The start of a warning's line under `failures` in JSON. For any other, that is its id."""
 
 
 class Correction(Frozen):
@@ -112,7 +117,7 @@ class ProcedureResult(Concluded):
     with the default or seeded timing. `others`: runs of other cases that add to it, by disturbance ("" for none).
     `examples`: the runs of the checks, by token. `text`: the procedure. `limits`: those of the check.
     `warnings`: those of all cases. `sha256`: the file's hash, as `Get-FileHash` prints it; empty for a string.
-    `is_check_implied`: `check` was not asked for; the script leaves its timing open, and does not pass in every one.
+    `is_check_stated`: `--check` was given. Otherwise, `check` is None unless the other timings add to `verdict`.
 
     `check` and `disturbed`: the results of `--check` and `--disturbed`. `remarks`: notices about the files that were
     read. `fix`: the correction, if one was searched for. `accepted`: the suppressed findings. `unused`: the warnings
@@ -138,7 +143,7 @@ class ProcedureResult(Concluded):
     limits: Limits = field(default_factory=Limits)
     warnings: tuple[LineFinding, ...] = ()
     sha256: str = ""
-    is_check_implied: bool = False
+    is_check_stated: bool = False
 
     def __repr__(self) -> str:
         return make_result_repr(f"check of {self.context.file!r}", RESULT_WORDS[self.passed], *self.reasons[:1])
@@ -147,8 +152,9 @@ class ProcedureResult(Concluded):
     def conclusion(self) -> Conclusion:
         results = (self.outcome, *self.disturbed.values())
         failures = [line for result in results for line in result.failure_lines]
-        failures += (warning.message for warning in self.acceptance.warnings if self.acceptance.fails(warning))
-        unresolved = (line for result in results for line in result.undecided)
+        failures += (warning.message for warning in self.acceptance.failures)
+        unresolved = [line for result in results for line in result.undecided]
+        unresolved += (warning.message for warning in self.acceptance.doubts)
         return Conclusion(failures=distinct(failures), unresolved=distinct(unresolved))
 
     @property
@@ -159,12 +165,12 @@ class ProcedureResult(Concluded):
         return tuple(
             f"{finding.location}: {finding.label}: {finding.message}"
             for finding in self.findings()
-            if finding.rule not in WARNINGS or self.acceptance.fails(finding)
+            if finding.rule not in WARNINGS or finding.weight is not Weight.NOTE or self.strict
         )
 
     @property
     def outcome(self) -> Check | Verdict:
-        """The result without a disturbance: in every timing with `--check`, and else in one."""
+        """The result without a disturbance: that of `check` if there is one, and else that of `verdict`."""
         return self.verdict if self.check is None else self.check
 
     @property
@@ -188,11 +194,11 @@ class ProcedureResult(Concluded):
         unchecked = {
             finding.location for finding in self._findings if finding.id == NOTHING_CHECKED and not self.strict
         }
-        # The cluster file can accept a kind of warning, but never a finding that fails even without --strict.
-        accepted = list_accepted(self.scenario.notes).difference(FAILING_WARNINGS)
+        accepted = list_accepted(self.scenario.notes)
         kept = []
-        warnings = _add_new(self.warnings, list_unfinished_warnings(self.outcome.uncertainty))
-        for finding in _add_new(self._findings, warnings):
+        for finding in weigh_findings(
+            self._findings, [*self.warnings, *list_unfinished_warnings(self.outcome.uncertainty)]
+        ):
             is_repeat = finding.rule == NOT_REACHED and finding.location in unchecked
             is_accepted = finding.rule in WARNINGS and finding.id in accepted
             if not (is_repeat or is_accepted or is_suppressed_warning(finding, self.scenario.suppressions)):
@@ -267,10 +273,10 @@ class ProcedureResult(Concluded):
 
     def to_json(self) -> JsonObject:
         """The document of `--json`."""
-        document = dict(self._implied_check_to_json() if self.is_check_implied else self.outcome.to_json())
-        losses = [f"quorum: {loss.location}: {loss.message}" for loss in self.findings() if loss.id == QUORUM_LOST]
-        losses += [f"undo: {loss.location}: {loss.message}" for loss in self.findings() if loss.id == LOST_UNDO]
-        document["failures"] = [*document["failures"], *losses]
+        document = dict(self.outcome.to_json() if self.is_check_stated else self._run_to_json())
+        losses = (each for each in self.acceptance.warnings if each.weight is Weight.FAILURE)
+        lines = (f"{_SUBJECTS.get(loss.id, loss.id)}: {loss.location}: {loss.message}" for loss in losses)
+        document["failures"] = [*document["failures"], *lines]
         document["file"] = self.context.file
         document.pop("all_warnings", None)  # a procedure has its own rules for warnings
         if self.context.where:
@@ -295,9 +301,10 @@ class ProcedureResult(Concluded):
             document |= self.acceptance.to_json()
         return document
 
-    def _implied_check_to_json(self) -> JsonObject:
+    def _run_to_json(self) -> JsonObject:
         """The keys of a single run, which is a failing one if there is any, and what only the check can tell."""
-        assert self.check is not None
+        if self.check is None:
+            return self.verdict.to_json()
         failing = (
             self.examples[shown.replay] for shown in self.check.failing.values() if shown.replay in self.examples
         )
@@ -366,8 +373,10 @@ class ProcedureResult(Concluded):
         yield from Summary().with_notes(others).list_notes()
 
         no_loss = "no other change is lost" if self.accepted else "no change is lost"
-        if check is None:
-            yield "One timing was simulated. Add --check to vary the timing."
+        if check is None and self.context.timings:
+            yield f"{no_loss.capitalize()} in any simulated timing."
+        elif check is None:
+            yield "This result is from one timing."
         elif check.passed:
             yield f"Result of --check: {no_loss} in any simulated timing ({check.schedules:,} checked)."
         else:

@@ -1,7 +1,7 @@
 """The one rule that decides a procedure's result from its cases.
 
 FAIL:          something fails in every case that does it (unless another command fails), or a rollback fails
-               whenever certain commands do.
+               whenever certain commands do. A loss after an unresolved line does not count.
 PASS:          nothing fails in any case, every case was checked, and one of them makes a change and ends normally.
 INCONCLUSIVE:  anything else.
 """
@@ -21,6 +21,7 @@ from failsim.explore.runs.job import Job
 from failsim.explore.runs.rerun import RunResult, make_token
 from failsim.history.account import Entry, Statement
 from failsim.history.events import NodeState, Power, list_before_fault
+from failsim.history.fates import Fate
 from failsim.history.notes import (
     ScenarioNote,
     ScenarioNotes,
@@ -32,8 +33,10 @@ from failsim.judge.verdict import Verdict
 from failsim.results import Run
 from failsim.scenario.cases import ALL, FAILOVER, OTHERS, get_failing_node, with_case
 from failsim.scenario.model import Scenario
+from failsim.scripts.report.offline import note_stops
+from failsim.scripts.report.unanalyzed import find_unanalyzed_before
 from failsim.scripts.runbook import account, conditions
-from failsim.scripts.runbook.case import Action, CheckedCase, find_failing
+from failsim.scripts.runbook.case import Action, CheckedCase, find_failing, to_action
 from failsim.scripts.runbook.rollback import (
     fail_finished_work,
     find_failing_rollbacks,
@@ -52,7 +55,7 @@ class Decision:
 
     `may_stop`: a pass does not need a case that makes a change, because a disturbance or another owner may prevent it.
     `note`: the owners, in words, if they replace the stated ones.
-    `revised`: the entries of the account that a check of the script's undo mode replaces, or settles (None).
+    `revised`: the entries of the account that a run with other arguments replaces, or settles (None).
     """
 
     searched: Searched
@@ -82,7 +85,7 @@ class Decision:
         return self.searched.cases
 
     @cached_property
-    def _failing(self) -> dict[Action, bool]:
+    def _failing_as_simulated(self) -> dict[Action, bool]:
         sites = self._rollback_sites
         cases = self.cases
         failing = {
@@ -92,6 +95,20 @@ class Decision:
         }
         failing |= find_failing_rollbacks(sites, cases)
         return dict.fromkeys(failing, False) if self.searched.may_hide_success else failing
+
+    @cached_property
+    def after_unanalyzed(self) -> dict[Action, Entry]:
+        """The changes that are lost only after an unresolved line, which might prevent that, each with that line."""
+        earlier: dict[Action, list[Entry | None]] = {}
+        for run in (run for case in self.cases if case.failure_by_subject for run in case.verdicts):
+            for write in (each for each in run.writes if each.fails and each.fate is not Fate.REJECTED):
+                earlier.setdefault(to_action(run, write), []).append(find_unanalyzed_before(run, write))
+        return {action: lines[0] for action, lines in earlier.items() if lines[0] and None not in lines}
+
+    @cached_property
+    def _failing(self) -> dict[Action, bool]:
+        failing = self._failing_as_simulated.items()
+        return {action: always and action not in self.after_unanalyzed for action, always in failing}
 
     @cached_property
     def certain(self) -> list[Action]:
@@ -167,9 +184,12 @@ class Decision:
             unfinished=list_unfinished_work(self.cases),
         )
 
+        unanalyzed = {
+            action: line for action, line in self.after_unanalyzed.items() if self._failing_as_simulated.get(action)
+        }
         labels = frozenset(action.label or action.subject for action in self.disputed)
         combined = replace(
-            conditions.explain_disputes(self.disputed, self.cases),
+            conditions.explain_disputes(self.disputed, self.cases, unanalyzed),
             disputed_labels=labels,
             shared=certain_subjects,
             cases=summary,
@@ -271,17 +291,6 @@ class Decision:
         return bool(self.passed) or self.uncertainty.unconfirmed
 
     @property
-    def may_be_lucky(self) -> bool:
-        """Whether it finds no problem in one timing, although a case that writes leaves timing or destination open.
-
-        A loss that needs an assumed failure does not count, because another timing may lose the change without one.
-        """
-        is_open = any(case.facts.has_open_timing and case.writes for case in self.cases)
-        failing = [case for case in self.cases if case.failure_by_subject]
-        needs_failure = bool(failing) and not self.certain and all(case.is_trial for case in failing)
-        return is_open and self.check is None and (self.finds_no_problem or needs_failure)
-
-    @property
     def only_stops(self) -> bool:
         """Whether the script changes nothing, and nothing is unknown about that. An owner guard has this effect."""
         return self.writes_nothing and not any(case.changes for case in self.cases)
@@ -312,7 +321,8 @@ def collect_notes(decision: Decision, disturbed: Iterable[Decision]) -> Scenario
     deciding = {note.key: note for note in _list_deciding(decision)}
     cases = [case for each in (decision, *disturbed) for case in each.cases]
     notes = (note for case in cases for note in (*case.verdict.scenario_notes, *case.outcome.scenario_notes))
-    recorded = distinct(notes)
+    stops = (note for case in decision.shown for note in note_stops(case.verdict, case.scenario.cluster))
+    recorded = distinct((*notes, *stops))
     return *(note for note in recorded if note.is_warning or note.key not in deciding), *deciding.values()
 
 

@@ -1,6 +1,6 @@
 """`run` and `check` for a scenario that stands for all cases of a procedure."""
 
-from collections.abc import Callable
+from collections.abc import Callable, Iterator
 from functools import partial
 
 from msgspec.structs import replace
@@ -15,20 +15,29 @@ from failsim.explore.runs.nothing_checked import find_script_error
 from failsim.explore.runs.rerun import RunResult
 from failsim.history.account import Entries
 from failsim.history.expect import PROCEDURE
-from failsim.history.notes import SCRIPT_ERROR, ScenarioNote, ScenarioNotes, select_warnings
+from failsim.history.notes import (
+    SCRIPT_ERROR,
+    UNCHECKED_OUTAGE,
+    ScenarioNote,
+    ScenarioNotes,
+    make_warning,
+    select_warnings,
+)
 from failsim.judge.failures.failure import Failure, Subject
 from failsim.judge.findings.warnings import list_unreached
 from failsim.judge.outages.estimate import Estimate
-from failsim.judge.rule_ids import QUORUM_LOST
+from failsim.judge.rule_ids import LEFT_OFFLINE, QUORUM_LOST, UNCHECKED
 from failsim.results import Run
 from failsim.scenario.loader import PROCEDURE_TITLE
 from failsim.scenario.model import Scenario
 from failsim.scripts.report.acceptance import is_suppressed_warning
 from failsim.scripts.report.findings import list_warnings
 from failsim.scripts.runbook.case import CheckedCase
+from failsim.scripts.runbook.conditions import list_case_warnings
 from failsim.scripts.runbook.owners import decide
 from failsim.scripts.runbook.rule import Decision
 from failsim.scripts.runbook.search import CaseSearch, RunSettings
+from failsim.syntax.note_wording import Weight
 from failsim.syntax.sequences import distinct
 
 
@@ -91,7 +100,7 @@ def check_all_cases(
         failing=checked.failing | losses,
         left=(*checked.left, *(entry.describe() for entry in errors)),
         unresolved=(*checked.unresolved, *errors),
-        run_warnings=(*warnings, *list_unreached(decision.verdict.monitor, checked.not_reached)),
+        run_warnings=warnings,
     )
 
 
@@ -103,14 +112,37 @@ def _collect_warnings(decision: Decision) -> ScenarioNotes:
         if case is decision.main or not (case.forced_failures or case.stopped):
             notes += (*select_warnings(*case.verdict.scenario_notes), *case.verdict.step_warnings)
             notes += () if case.check is None else case.check.run_warnings
-    return tuple(note for note in distinct(notes) if always_stops or note.code != SCRIPT_ERROR)
+    for entry in decision.outcome.not_reached:
+        unreached = list_unreached(decision.verdict.monitor, [entry])
+        notes += (note if entry.code == UNCHECKED else note.with_parts(weight=Weight.NOTE) for note in unreached)
+    notes += _list_left_offline(decision)
+
+    # `runbook` judges a script's error by what it leaves behind.
+    counts_errors = always_stops and not _is_from_runbook(decision.scenario)
+    weighed = (
+        note.with_parts(weight=Weight.NOTE) if note.code == SCRIPT_ERROR and not counts_errors else note
+        for note in notes
+    )
+    return tuple(note for note in distinct(weighed) if always_stops or note.code != SCRIPT_ERROR)
+
+
+def _list_left_offline(decision: Decision) -> Iterator[ScenarioNote]:
+    """The failover after a procedure can start what it has left offline, so the end of the run does not show that."""
+    scenario = decision.scenario
+    for warning in list_case_warnings(decision.cases) if scenario.expect == PROCEDURE else ():
+        is_failure = warning.id == LEFT_OFFLINE and warning.weight is Weight.FAILURE
+        if is_failure and not is_suppressed_warning(warning, scenario.suppressions):
+            yield make_warning(UNCHECKED_OUTAGE, "steps", f"{warning.location}: {warning.message}")
+
+
+def _is_from_runbook(scenario: Scenario) -> bool:
+    return scenario.expect == PROCEDURE and bool(PROCEDURE_TITLE.search(scenario.title))
 
 
 def _list_script_errors(decision: Decision, warnings: ScenarioNotes) -> Entries:
     """Return why a script's error prevents a pass. A scenario as `runbook` writes it keeps the rules for guards."""
     scenario = decision.scenario
-    is_from_runbook = scenario.expect == PROCEDURE and PROCEDURE_TITLE.search(scenario.title)
-    entry = find_script_error(scenario, warnings) if decision.passed and not is_from_runbook else None
+    entry = find_script_error(scenario, warnings) if decision.passed and not _is_from_runbook(scenario) else None
     return () if entry is None else (entry,)
 
 

@@ -1,15 +1,17 @@
-"""Which cases need a search over timings, and which timings it varies, so that a result claims no more than that.
+"""The default search over the timings of a procedure, and which timings it varies, so that a result claims no more than that.
 
 A script that limits a wait also gets a slow start or stop (at least 20 s), and one that outlasts the wait. A command on
 a busy role, a failback, and a drain without `-Wait` can each be 60 s late. After a direct stop of a clustered service,
 the health check can come at any time within 5 s.
 """
 
-from collections.abc import Iterator
+from collections.abc import Callable, Iterator
 
 from failsim.cluster.profile import Span, Window
 from failsim.declarations.durations import START, STOP
+from failsim.driver.core.budget import DEFAULT_BUDGET, Budget, use_budget
 from failsim.driver.handlers.scripting.varied_times import DELAY, POLL_PHASE, WAIT_LIMIT, get_slow_time
+from failsim.explore.check_result import Check
 from failsim.explore.repair.outdated_copies import with_outdated_copies
 from failsim.explore.runs.rerun import RunResult
 from failsim.history.questions import FAILS, LATE_EVENTS, QuestionKind
@@ -18,8 +20,11 @@ from failsim.judge.wording import format_seconds, join_with_and
 from failsim.scenario.cases import without_holders
 from failsim.scenario.model import Scenario
 from failsim.scripts.runbook.case import SKIPPED, CheckedCase
+from failsim.scripts.runbook.conditions import list_case_warnings
 from failsim.scripts.runbook.disturbances.races import can_race, vary_delays
-from failsim.scripts.runbook.rule import Decision
+from failsim.scripts.runbook.rule import Decision, list_checks
+from failsim.scripts.runbook.search import CaseSearch, Measured
+from failsim.syntax.note_wording import Weight
 
 _DURATIONS = {
     "resource_online": "a resource's start",
@@ -28,10 +33,63 @@ _DURATIONS = {
 }
 
 
-def needs_timings(decision: Decision) -> bool:
-    """Whether another timing may show a loss. After a wait with a limit, a mere query can lead to further changes."""
-    may_branch = any(case.facts.has_skipped_wait and case.outcome.not_reached for case in decision.cases)
-    return decision.may_be_lucky or (may_branch and decision.check is None and decision.finds_no_problem)
+LIMIT_REACHED = "the search reached its limit of work; add --check for a search without that limit"
+
+
+def search_timings(once: Decision, explore: Callable[[Scenario], Check], ranged: CaseSearch | None = None) -> Decision:
+    """Check every timing of a decision's cases, which share the default limit of work.
+
+    Return `once`, whose report is shorter, unless the other timings add something.
+    `ranged`: the search to use instead, if the time between lines is a range only for this check.
+    """
+    if once.check is not None or once.certain or once.searched.left:
+        return once
+    budget = Budget(DEFAULT_BUDGET, is_stated=False, reason=LIMIT_REACHED)
+    # By the identity of a case's scenario, which the search keeps. None: its timings cannot matter.
+    checks: dict[int, Measured | None] = {}
+    if ranged is None and has_open_timing(once) and not _has_stated_variation(once.scenario):
+        checks = {id(case.scenario): None for case in list_race_free(once)}
+
+    def check_case(case: Scenario) -> Measured | None:
+        if id(case) not in checks:
+            with use_budget(budget):
+                checks[id(case)] = explore(case), ()
+        return checks[id(case)]
+
+    while True:
+        searched = (ranged or once.searched.search).search(once.searched.owners, check_case)
+        checked = Decision(searched, once.may_stop, once.note)
+        if not _adds_something(checked, once):
+            return once
+        main = id(checked.main.scenario)
+        if main not in checks or checks[main] is not None:
+            return checked
+        del checks[main]  # the report describes the timings of the main case
+
+
+def _adds_something(checked: Decision, once: Decision) -> bool:
+    """If one timing is already inconclusive, only a further loss or an interruption counts."""
+    checks = list_checks(checked.cases)
+    if checked.certain or set(checked.disputed) - set(once.disputed) or any(check.interrupted for check in checks):
+        return True
+    if not once.finds_no_problem:
+        return checked.finds_no_problem  # as when only another timing reaches the change
+    if any(check.unfinished for check in checks) or not checked.finds_no_problem:
+        return True
+    return bool(_list_counted(checked) - _list_counted(once)) or WAIT_LIMIT in checked.outcome.assumptions
+
+
+def _list_counted(decision: Decision) -> set[object]:
+    return {warning.key for warning in list_case_warnings(decision.cases) if warning.weight is not Weight.NOTE}
+
+
+def _has_stated_variation(scenario: Scenario) -> bool:
+    return bool(scenario.may) or any(isinstance(script.pace, Window) for script in scenario.scripts)
+
+
+def has_open_timing(decision: Decision) -> bool:
+    """Whether a case continues without waiting for the cluster, or leaves a destination open."""
+    return any(case.facts.has_open_timing or case.facts.has_skipped_wait for case in decision.cases)
 
 
 def list_race_free(decision: Decision) -> Iterator[CheckedCase]:
@@ -74,7 +132,7 @@ def find_delayed_failure(decision: Decision) -> Verdict | None:
 
     It refutes a correction, and takes far less time to find than a search over every timing.
     """
-    if decision.cases[0].routine_lines and needs_timings(decision):
+    if decision.cases[0].routine_lines and decision.finds_no_problem and has_open_timing(decision):
         free = set(list_race_free(decision))
         for case in decision.cases:
             if case not in free and not case.fails_twice:

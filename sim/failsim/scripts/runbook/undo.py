@@ -6,44 +6,43 @@ describes it, the undo would miss its backup, or write data that is already ther
 An unknown value may select the undo too, as in a menu. Such a branch is found by what it writes, and needs no name.
 So is an undo that the user's own run makes: `_check_idle_writes` replaces the data that it would only write again.
 
-A loss is a warning, unless the user's own arguments select the mode. Nothing else is reported as an error of the undo:
-a line that is rejected or cannot be analyzed may need something that is not simulated, so it stays "not reached".
+A loss fails the script. A line that is rejected or cannot be analyzed may need something that is not simulated, so it
+stays "not reached", and is a doubt if it can lose a change.
 """
 
 from collections import Counter
-from collections.abc import Callable, Iterable, Iterator, Sequence
-from contextlib import suppress
-from dataclasses import dataclass, field
+from collections.abc import Iterable, Iterator, Sequence
 
 from msgspec.structs import replace
 
-from failsim.driver.run import RunError
-from failsim.history.account import Entry, Location, may_write_registry
+from failsim.history.account import Location
 from failsim.history.events import Cell, Write
 from failsim.history.fates import LOSSES, Fate
-from failsim.history.notes import (
-    ScenarioNote,
-    make_assumption,
-)
 from failsim.judge import rule_ids
 from failsim.judge.fates.original_data import writes_original
+from failsim.judge.findings.warnings import find_offline_before_failover
 from failsim.judge.wording import join_with_and
 from failsim.registry import EMPTY, KeyPath, Value
 from failsim.registry.placeholders import contains_unknown, unknown_value
 from failsim.scenario.cases import get_failing_node, with_owner
 from failsim.scenario.model import Scenario
-from failsim.scenario.script_protocol import InputError, Inputs
-from failsim.scripts.report.findings import WARNING, LineFinding, findings
+from failsim.scripts.report.findings import WARNING, LineFinding, make_warning
 from failsim.scripts.runbook.case import CheckedCase
-from failsim.scripts.runbook.conditions import list_case_warnings
+from failsim.scripts.runbook.other_runs import (
+    DecideWith,
+    OtherRuns,
+    list_losses,
+    list_new_warnings,
+    revise_account,
+    try_inputs,
+)
 from failsim.scripts.runbook.owners import try_other_owners
 from failsim.scripts.runbook.removals import list_removal_warnings, list_removed_keys
 from failsim.scripts.runbook.rule import Decision
 from failsim.scripts.runbook.undo_modes import UndoMode, find_undo_modes, has_undo_argument
 from failsim.simulated.run import start_run
-from failsim.syntax.note_wording import Label
-from failsim.syntax.sequences import distinct, group_pairs, without_keys
-from failsim.syntax.yaml_document import ScenarioError
+from failsim.syntax.note_wording import Weight
+from failsim.syntax.sequences import distinct, group_by, without_keys
 
 MAX_TRIES = 6
 """The most argument lists, and the most variables, that are tried. The lines of further modes stay "not reached"."""
@@ -51,23 +50,10 @@ MAX_TRIES = 6
 MAX_UNKNOWN_VALUES = 2
 """The most values that get unknown data for an undo. Each test of one, on each node, can double the cases."""
 
-DecideWith = Callable[[Scenario, Inputs], Decision]
-"""Decides the script on a cluster with these inputs. Raises ScenarioError if the script rejects them."""
 
-
-@dataclass
-class UndoCheck:
-    """`not_reached`: what replaces an entry in the account of the change. None: the undo has run that command."""
-
-    warnings: list[LineFinding] = field(default_factory=list)
-    not_reached: dict[Entry, Entry | None] = field(default_factory=dict)
-    decisions: list[Decision] = field(default_factory=list)
-    notes: list[ScenarioNote] = field(default_factory=list)
-
-
-def check_undo_modes(own: Decision, cluster: Scenario, decide_with: DecideWith) -> UndoCheck:
+def check_undo_modes(own: Decision, cluster: Scenario, decide_with: DecideWith) -> OtherRuns:
     """`own`: the decision with the user's arguments."""
-    result = UndoCheck()
+    result = OtherRuns()
     script = own.scenario.scripts[0]
     modes = find_undo_modes(script)
     is_undo = not modes and has_undo_argument(script.inputs)
@@ -81,17 +67,15 @@ def check_undo_modes(own: Decision, cluster: Scenario, decide_with: DecideWith) 
     if modes and (change := _find_change(own)):
         _check_other_modes(result, modes, own, _apply_change(change, cluster), decide_with)
     _check_undo_branches(result, own, cluster, decide_with)
+    if script.shell == "powershell" and not own.certain:
+        from failsim.scripts.runbook.switches import check_switches  # noqa: PLC0415 - only for PowerShell
+
+        check_switches(result, own, cluster, decide_with, [mode.name for mode in modes] if result.decisions else ())
     return result
 
 
-def _try_inputs(decide_with: DecideWith, cluster: Scenario, candidates: Sequence[Inputs]) -> Iterator[Decision]:
-    for inputs in candidates:
-        with suppress(InputError, RunError, ScenarioError):  # the arguments are only a guess
-            yield decide_with(cluster, inputs)
-
-
 def _check_given_mode(
-    result: UndoCheck, mode: UndoMode, own: Decision, cluster: Scenario, decide_with: DecideWith
+    result: OtherRuns, mode: UndoMode, own: Decision, cluster: Scenario, decide_with: DecideWith
 ) -> list[Decision]:
     """If the undo passes, the cluster file may be older than the change, and have nothing to replace or delete.
 
@@ -99,23 +83,19 @@ def _check_given_mode(
     """
     if not own.finds_no_problem:
         return []
-    for forward in _try_inputs(decide_with, cluster, mode.to_change):
+    for forward in try_inputs(decide_with, cluster, mode.to_change):
         if (change := _find_change(forward)) is None:
             continue
-        for undo in _try_inputs(decide_with, _apply_change(change, cluster), [own.scenario.scripts[0].inputs]):
+        for undo in try_inputs(decide_with, _apply_change(change, cluster), [own.scenario.scripts[0].inputs]):
             result.decisions.append(undo)
-            result.warnings += (
-                LineFinding(location, WARNING, f"if the change has been made: {text}", rule_ids.LOST_UNDO)
-                for location, text in _list_certain_losses(undo)
-            )
-            result.warnings += _warn(mode.condition, _list_possible_losses(undo))
-            result.warnings += (_from_mode(mode, warning) for warning in _list_removals(undo))
+            result.warnings += _warn("if the change has been made", list_losses(undo), rule_ids.LOST_UNDO)
+            result.warnings += list_new_warnings(mode.condition, _list_removals(undo), undo, own)
         return [forward]
     return []
 
 
 def _check_idle_writes(
-    result: UndoCheck, own: Decision, cluster: Scenario, decide_with: DecideWith, *, is_undo: bool
+    result: OtherRuns, own: Decision, cluster: Scenario, decide_with: DecideWith, *, is_undo: bool
 ) -> None:
     """Run the script on other data, if it may be an undo whose change was not found. This needs no name of a mode.
 
@@ -130,18 +110,13 @@ def _check_idle_writes(
         return  # nothing is hidden, or the undo has run after its real change
 
     inputs = own.scenario.scripts[0].inputs
-    skipped = any(map(may_write_registry, own.outcome.not_reached))
-    if changed and not (skipped or inputs.arguments or inputs.environment or inputs.call):
-        return  # a change with no sign of another mode, which only repeats a setting
-
-    certain, possible = (rule_ids.LOST_UNDO, rule_ids.UNSAFE_UNDO) if is_undo else (rule_ids.ALREADY_SET,) * 2
+    rule = rule_ids.LOST_UNDO if is_undo else rule_ids.ALREADY_SET
     condition = "the cluster file already has this data, but with other data there"
     # An undo may test for the data of its change, which only unknown data can match.
     other = _with_other_data(cluster, idle.values(), unknown=is_undo and len(idle) <= MAX_UNKNOWN_VALUES)
-    for undo in _try_inputs(decide_with, other, [inputs]):
+    for undo in try_inputs(decide_with, other, [inputs]):
         result.decisions.append(undo)
-        result.warnings += _warn(condition, _list_certain_losses(undo), certain)
-        result.warnings += _warn(condition, _list_possible_losses(undo), possible)
+        result.warnings += _warn(condition, list_losses(undo), rule)
 
 
 def _find_writes(decisions: Iterable[Decision], *, original: bool) -> dict[Cell, Write]:
@@ -181,10 +156,9 @@ def _make_other_data(data: Value) -> Value:
 
 
 def _check_other_modes(
-    result: UndoCheck, modes: Sequence[UndoMode], own: Decision, changed: Scenario, decide_with: DecideWith
+    result: OtherRuns, modes: Sequence[UndoMode], own: Decision, changed: Scenario, decide_with: DecideWith
 ) -> None:
     idle = list(own.outcome.not_reached)
-    known = {finding.key for case in own.cases for finding in findings(case.verdict)}
     done: list[str] = []  # the modes that have run a line of their own
     tries: Counter[bool] = Counter()
     earlier_runs = len(result.decisions)
@@ -194,17 +168,13 @@ def _check_other_modes(
         if is_covered or tries[mode.is_variable] == MAX_TRIES:
             continue
         tries[mode.is_variable] += 1
-        for undo in _try_inputs(decide_with, changed, [inputs]):
+        for undo in try_inputs(decide_with, changed, [inputs]):
             result.decisions.append(undo)
-            result.warnings += _warn(mode.condition, [*_list_certain_losses(undo), *_list_possible_losses(undo)])
-            result.warnings += (
-                _from_mode(mode, warning)
-                for warning in (*_list_removals(undo), *list_case_warnings(undo.cases))
-                if warning.key not in known
-            )
-            if revised := _revise_account(idle, own, undo, mode):
+            result.warnings += _warn(mode.condition, list_losses(undo))
+            result.warnings += list_new_warnings(mode.condition, _list_removals(undo), undo, own)
+            if revised := revise_account(idle, own, undo, mode.name):
                 result.not_reached |= revised
-                idle = [entry for entry in idle if revised.get(entry, entry) is not None]
+                idle = result.list_idle(own)
                 done.append(mode.name)
 
     # Several modes may run the same line, and one warning is enough.
@@ -216,21 +186,20 @@ def _check_other_modes(
         after = changed.cluster
         moved = (role for role in after.groups if after.first_owner(role) != before.first_owner(role))
         moves = join_with_and([f"{role} to {after.first_owner(role)}" for role in moved])
-        text = f"Also checked: the script with {' or '.join(done) or modes[0].name}, run after the change"
-        text += f", which moves {moves}." if moves else "."
-        result.notes.append(make_assumption("steps", text, label=Label.NONE))
+        text = f"the script with {' or '.join(done) or modes[0].name}, run after the change"
+        result.note_checked(f"{text}, which moves {moves}" if moves else text)
 
 
-def _check_undo_branches(result: UndoCheck, own: Decision, cluster: Scenario, decide_with: DecideWith) -> None:
+def _check_undo_branches(result: OtherRuns, own: Decision, cluster: Scenario, decide_with: DecideWith) -> None:
     """Run the script again after the change, if some case only writes the old data of what another case changes."""
     unchecked = {location for locations in _find_undo_cases(own).values() for location in locations}
     unchecked -= {warning.location for warning in result.warnings}
     if not (unchecked and (change := _find_change(own))):
         return
-    unchecked -= {location for location, _ in (*_list_certain_losses(own), *_list_possible_losses(own))}
-    for undo in _try_inputs(decide_with, _apply_change(change, cluster), [own.scenario.scripts[0].inputs]):
+    unchecked -= {loss.location for loss in list_losses(own)}
+    for undo in try_inputs(decide_with, _apply_change(change, cluster), [own.scenario.scripts[0].inputs]):
         result.decisions.append(undo)
-        losses = [each for each in (*_list_certain_losses(undo), *_list_possible_losses(undo)) if each[0] in unchecked]
+        losses = [loss for loss in list_losses(undo) if loss.location in unchecked]
         result.warnings += _warn("in a second run, after the change", losses)
 
 
@@ -264,55 +233,13 @@ def _list_removals(undo: Decision) -> list[LineFinding]:
     return list_removal_warnings([undo, *try_other_owners(undo, undo.searched.search, None, every=False).decisions])
 
 
-def _warn(
-    condition: str, losses: Iterable[tuple[Location, str]], rule: str = rule_ids.UNSAFE_UNDO
-) -> Iterator[LineFinding]:
-    """One warning for each line."""
-    for location, texts in group_pairs(distinct(losses)).items():
-        yield LineFinding(location, WARNING, f"{condition}: {join_with_and(texts[:3])}", rule)
-
-
-def _from_mode(mode: UndoMode, warning: LineFinding) -> LineFinding:
-    """Name the mode in a warning. The user has not asked for the mode, so none of its warnings may fail the script."""
-    rule = rule_ids.UNSAFE_UNDO if warning.id in rule_ids.FAILING_WARNINGS else warning.id
-    return warning._replace(message=f"{mode.condition}: {warning.message}", id=rule)
-
-
-def _list_certain_losses(undo: Decision) -> Iterator[tuple[Location, str]]:
-    locations = {action.location for action in undo.certain}
-    runs = (undo.verdict, *undo.examples.values(), *undo.others)
-    for finding in distinct(finding for run in runs for finding in findings(run)):
-        is_loss = finding.rule in tuple(Fate) and finding.rule != Fate.REJECTED
-        if is_loss and finding.location in locations:
-            yield finding.location, f"{finding.label}: {finding.message}"
-
-
-def _list_possible_losses(undo: Decision) -> Iterator[tuple[Location, str]]:
-    results = ((action, case.actions[action]) for action in undo.disputed for case in undo.cases if case.fails(action))
-    lost = {each.location for each, result in results if each.change and result.fate is not Fate.REJECTED}
-    return ((entry.location, str(entry.why)) for entry in undo.uncertainty.disputes if entry.location in lost)
-
-
-def _revise_account(idle: Sequence[Entry], own: Decision, undo: Decision, mode: UndoMode) -> dict[Entry, Entry | None]:
-    """Return the replacement of each entry whose command the undo gets to."""
-    skipped = {entry.line_and_text for entry in undo.outcome.not_reached}
-    known = {entry.line_and_text for entry in own.outcome.unresolved}
-    unresolved = (entry for entry in undo.outcome.unresolved if not entry.is_about_cluster)
-    doubts = {entry.location: str(entry.why) for entry in unresolved if entry.line_and_text not in known}
-    doubts |= {each.location: each.message for each in findings(undo.verdict) if each.rule == Fate.REJECTED}
-    if undo.searched.left or (undo.check is not None and undo.check.unfinished):
-        doubts[Location(0)] = "the check is incomplete"
-
-    # A doubt that has no entry to appear in, such as a missing argument, applies to the whole mode.
-    listed = {entry.location for entry in idle}
-    general = next((why for location, why in doubts.items() if location not in listed), "")
-    revised: dict[Entry, Entry | None] = {}
-    for entry in idle:
-        if entry.line_and_text not in skipped:
-            doubt = doubts.get(entry.location, general)
-            why = f"it runs only with the argument {mode.name}, and could not be checked with it: {doubt}"
-            revised[entry] = replace(entry, why=why) if doubt else None
-    return revised
+def _warn(condition: str, losses: Iterable[LineFinding], rule: str = rule_ids.UNSAFE_UNDO) -> Iterator[LineFinding]:
+    """One warning for each line. It is only a doubt unless a loss on that line is certain."""
+    for location, found in group_by(losses, lambda loss: loss.location).items():
+        texts = distinct(loss.message if loss.rule == WARNING else f"{loss.label}: {loss.message}" for loss in found)
+        warning = make_warning(location, f"{condition}: {join_with_and(texts[:3])}", rule)
+        is_certain = any(loss.weight is Weight.FAILURE for loss in found)
+        yield warning if is_certain else warning._replace(weight=Weight.DOUBT)
 
 
 def _find_change(decision: Decision) -> CheckedCase | None:
@@ -328,7 +255,7 @@ def _find_change(decision: Decision) -> CheckedCase | None:
 
 
 def _apply_change(change: CheckedCase, cluster: Scenario) -> Scenario:
-    """Return the cluster with the registries, files, owners and checkpoints that a case leaves before its failover."""
+    """Return the cluster with the registries, files, owners, states and checkpoints that a case leaves before its failover."""
     scenario = change.scenario
     running = start_run(replace(scenario, steps=scenario.steps[:-1]) if get_failing_node(scenario) else scenario)
     running.finish()
@@ -339,8 +266,11 @@ def _apply_change(change: CheckedCase, cluster: Scenario) -> Scenario:
         if role in world.cluster.groups and world.cluster.groups[role].owner != plan.first_owner(role):
             cluster = with_owner(cluster, role, world.cluster.groups[role].owner)
 
-    # Where the holder of a checkpoint is only assumed, the case has one of several, and the undo must try them all.
     resources = dict(cluster.cluster.resources)
+    for name in resources.keys() & find_offline_before_failover(change.verdict.history):
+        resources[name] = replace(resources[name], online=False)
+
+    # Where the holder of a checkpoint is only assumed, the case has one of several, and the undo must try them all.
     for name in () if cluster.assumed_checkpoints else resources.keys() & world.plan.resources.keys():
         listed = world.list_checkpoints(name)
         resources[name] = replace(resources[name], checkpoints=tuple(checkpoint.key for checkpoint in listed))

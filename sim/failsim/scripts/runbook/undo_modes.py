@@ -237,23 +237,34 @@ _VALID_SET = re.compile_nocase(r"\[\s*ValidateSet\s*\(")
 _FIRST_VALID = re.compile_nocase(r"""Validate(?:Range|Set)\s*\(\s*['"]?([^'",)]+)""")
 _QUOTED = re.compile(r"""['"]([^'"]+)['"]""")
 _COMMON_WITH_VALUE = re.compile(r"\w*(?:action|variable)|[ew]a|[eow]v")
-_FLAG_TYPES = re.compile_nocase(r"(?:[\w.]+\.)?(?:switch(?:parameter)?|bool(?:ean)?)")
+FLAG_TYPES = re.compile_nocase(r"(?:[\w.]+\.)?(?:switch(?:parameter)?|bool(?:ean)?)")
 
 _WithWords = Callable[[Sequence[str]], Inputs]
 
 
-def _find_powershell_modes(tree: ast.Script, tests: InputTests, inputs: Inputs) -> Iterator[UndoMode]:
+class BoundArguments(NamedTuple):
+    """`tree`: the script, or the function of `--call`. `with_words` returns the inputs with other `words`."""
+
+    tree: ast.Script
+    parameters: Sequence[Parameter]
+    words: Sequence[str]
+    given: _Given
+    with_words: _WithWords
+
+
+def bind_arguments(tree: ast.Script, inputs: Inputs) -> BoundArguments | None:
+    """Return None if `--call` runs none of the script's functions."""
     # These imports are slow, and a batch file needs neither.
     from failsim.scripts.powershell.runtime.compiler import Parameter  # noqa: PLC0415
     from failsim.syntax.powershell.parser import parse_script  # noqa: PLC0415
 
     words = list(inputs.arguments)
     with_words: _WithWords = lambda words: replace(inputs, arguments=tuple(words))  # noqa: E731
-    if inputs.call:  # then the function's parameters select the mode
+    if inputs.call:
         commands = select_instances(ast.Command, parse_script(inputs.call).walk())
         functions = {node.name.lower(): node.script for node in tree.walk() if isinstance(node, ast.Function)}
         if (call := next((each for each in commands if ast.constant_name(each.name) in functions), None)) is None:
-            return
+            return None
         starts = [*(argument.at for argument in call.arguments), call.end]
         tree = functions[ast.constant_name(call.name)]
         words = [inputs.call[a:b].strip() for a, b in pairwise(starts)]
@@ -262,15 +273,21 @@ def _find_powershell_modes(tree: ast.Script, tests: InputTests, inputs: Inputs) 
         with_words = lambda words: replace(inputs, call=" ".join((before, *words)) + after)  # noqa: E731
 
     parameters = [Parameter(each.name, each.type_name, each.attributes) for each in tree.parameters]
+    return BoundArguments(tree, parameters, words, _group_arguments(parameters, words), with_words)
+
+
+def _find_powershell_modes(tree: ast.Script, tests: InputTests, inputs: Inputs) -> Iterator[UndoMode]:
+    if (bound := bind_arguments(tree, inputs)) is None:
+        return
+    tree, parameters, words, given, with_words = bound
     if not parameters:
         yield from _find_modes_in_args(_rate_choices(tests, "args"), words, with_words)
-    given = _group_arguments(parameters, words)
     with_values = [(owner, group) for owner, group in given if owner is None or "switch" not in owner.kind.lower()]
     additions = _guess_additions(tree, given)
     for parameter, declared in zip(parameters, tree.parameters, strict=True):
         select = partial(_select, parameter, given, with_words)
         typed = " ".join(word for owner, group in given if owner is parameter for word in group)
-        if _FLAG_TYPES.fullmatch(parameter.kind):
+        if FLAG_TYPES.fullmatch(parameter.kind):
             copies = (test.variable for test in tests.follow(parameter.key) if _FLAG.fullmatch(test.variable))
             if rating := _rate(parameter.name, *parameter.aliases) or min(_rate(*copies), Likelihood.LOW):
                 name = f"-{parameter.name}{':$true' if 'bool' in parameter.kind.lower() else ''}"

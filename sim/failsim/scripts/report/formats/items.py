@@ -4,13 +4,13 @@ import re
 from typing import Literal, NamedTuple
 
 from failsim.history.account import Location
-from failsim.judge.rule_ids import FAILING_WARNINGS
 from failsim.log_text import make_log_safe
 from failsim.rules import RULES
 from failsim.scripts.report import findings
 from failsim.scripts.report.acceptance import WARNINGS
 from failsim.scripts.report.file_report import FileReport
 from failsim.scripts.report.findings import FIRST_LINE, NOT_DECIDED, LineFinding
+from failsim.syntax.note_wording import Weight
 
 INVALID = "invalid input"
 """The kind of the item for a file that could not be checked."""
@@ -59,7 +59,7 @@ def list_problems(report: FileReport) -> list[Item]:
         return [make_item(report, _locate_error(report), "error")]
 
     problems = report.findings
-    only_warnings = all(finding.rule in WARNINGS for finding in problems)
+    only_warnings = all(finding.rule in WARNINGS and finding.weight is Weight.NOTE for finding in problems)
     if report.passed is None and only_warnings:
         problems += (
             LineFinding(FIRST_LINE, NOT_DECIDED, "the result is inconclusive; run without --format for details"),
@@ -67,9 +67,9 @@ def list_problems(report: FileReport) -> list[Item]:
     elif report.passed is False and not problems:
         problems += (LineFinding(FIRST_LINE, findings.FAILED, "the check failed; run without --format for details"),)
 
-    # Choose the levels. Warnings and inconclusive findings are mild, except for a loss of quorum, which always fails.
+    # Choose the levels. Warnings and inconclusive findings are mild, unless they weigh as failures.
     mild = WARNINGS + _INCONCLUSIVE
-    warnings = {finding for finding in problems if finding.rule in mild and finding.id not in FAILING_WARNINGS}
+    warnings = {finding for finding in problems if finding.rule in mild and finding.weight is not Weight.FAILURE}
     if report.passed is False and warnings.issuperset(problems):  # --strict: the warnings are the failure
         warnings = {finding for finding in problems if finding.rule in _INCONCLUSIVE}
     return [make_item(report, finding, "warning" if finding in warnings else "error") for finding in problems]

@@ -1,0 +1,147 @@
+"""The parameters of a PowerShell script that got no argument, and the conditions that they may decide.
+
+Scopes and the order of statements are ignored, so a condition may be listed for too many parameters.
+"""
+
+from collections.abc import Iterable, Iterator, Sequence
+from typing import NamedTuple
+
+from failsim.scenario.model import Script
+from failsim.scenario.script_protocol import Inputs
+from failsim.scripts.runbook.input_tests import PowerShellTests
+from failsim.scripts.runbook.undo_modes import FLAG_TYPES, bind_arguments
+from failsim.syntax.graphs import find_reachable
+from failsim.syntax.powershell import nodes as ast
+from failsim.syntax.powershell.parser import parse_script
+
+
+class MissingParameter(NamedTuple):
+    """`name`: its variable, in lowercase. `argument`: what a user types to pass it, or to reverse a switch."""
+
+    name: str
+    argument: str
+    is_switch: bool = False
+
+
+def list_missing_parameters(script: Script) -> Iterator[MissingParameter]:
+    """A parameter with a default counts only if the script compares it with words, as it does with a mode."""
+    tree = parse_script(script.text)
+    if (bound := bind_arguments(tree, script.inputs)) is None:
+        return
+    if not (bound.tree.parameters or bound.words):
+        yield MissingParameter("args", "ARGUMENTS")
+    given = {parameter.key for parameter, _ in bound.given if parameter}
+    missing = [each for each in bound.tree.parameters if each.name.lower() not in given]
+    tests = PowerShellTests(tree) if any(each.default for each in missing) else None
+    for parameter in missing:
+        name = parameter.name.lower()
+        default = _read_default(parameter)
+        if FLAG_TYPES.fullmatch(parameter.type_name):
+            value = ":$false" if default == "true" else ":$true"
+            is_plain = value == ":$true" and "bool" not in parameter.type_name.lower()
+            yield MissingParameter(name, f"-{parameter.name}{'' if is_plain else value}", is_switch=True)
+        elif default in _EMPTY or (tests and any(test.word for test in tests.follow(name))):
+            yield MissingParameter(name, f"-{parameter.name} VALUE")
+
+
+_EMPTY = ("", "0", "null", "false")
+
+
+def _read_default(parameter: ast.Parameter) -> str | None:
+    """The default as a word; None if it is computed."""
+    match parameter.default:
+        case None | ast.ArrayExpression(body=()):
+            return ""
+        case ast.Constant() | ast.Variable() as default:
+            return ast.written_name(default)
+        case ast.Number(text=text):
+            return text
+    return None
+
+
+def with_switches(script: Script, switches: Iterable[MissingParameter]) -> Inputs:
+    bound = bind_arguments(parse_script(script.text), script.inputs)
+    assert bound is not None, "it has parameters"
+    return bound.with_words([*bound.words, *(switch.argument for switch in switches)])
+
+
+def find_deciding_parameters(script: Script) -> dict[tuple[int, bool], list[MissingParameter]]:
+    """Return the parameters that may decide a line: its condition (False), or whether a jump on it runs (True)."""
+    missing = list(list_missing_parameters(script))
+    if not missing:
+        return {}
+    tree = parse_script(script.text)
+    influences = _find_influences(tree)
+
+    def list_lines(*nodes: ast.Node) -> range:
+        offsets = [each.at for node in nodes for each in node.walk()]
+        return range(script.text.count("\n", 0, min(offsets)) + 1, script.text.count("\n", 0, max(offsets)) + 2)
+
+    deciding: dict[tuple[int, bool], list[MissingParameter]] = {}
+    for parameter in missing:
+        variables = find_reachable(parameter.name, lambda name: influences.get(name, ()))
+        for node in tree.walk():
+            if tests := [test for test in _list_conditions(node) if variables & _list_variables(test)]:
+                own = list_lines(node) if isinstance(node, ast.Switch) else list_lines(*tests)
+                first = script.text.count("\n", 0, node.at) + 1
+                for place in {*((line, False) for line in (first, *own)), *((line, True) for line in list_lines(node))}:
+                    deciding.setdefault(place, []).append(parameter)
+    return deciding
+
+
+def _list_conditions(node: ast.Node) -> Sequence[ast.Node]:
+    match node:
+        case ast.If():
+            return [condition for condition, _ in node.branches]
+        case ast.Switch():
+            return [node.subject, *(test for test, _ in node.clauses if test)]
+        case ast.While() | ast.Do() | ast.Ternary():
+            return [node.condition]
+        case ast.For():
+            return node.condition
+        case ast.Logical():
+            return node.operands
+    return ()
+
+
+def _find_influences(tree: ast.Script) -> dict[str, list[str]]:
+    """For each variable, those whose values may depend on it. A function's output counts as a variable of its name."""
+    influences = PowerShellTests(tree).copies
+
+    def add(sources: Iterable[str], targets: Iterable[str]) -> None:
+        names = list(targets)
+        for source in sources:
+            influences.setdefault(source, []).extend(names)
+
+    add((each.name.lower() for each in tree.parameters if "parametersetname" in str(each.attributes).lower()), [_SET])
+    for node in tree.walk():
+        if isinstance(node, ast.Assignment):
+            add(_list_variables(node.value), _list_variables(node.target))
+        elif conditions := _list_conditions(node):
+            assigned = (each.target for each in node.walk() if isinstance(each, ast.Assignment))
+            add(_list_variables(*conditions), _list_variables(*assigned))
+    for function in (node for node in tree.walk() if isinstance(node, ast.Function)):
+        results = (each for each in function.script.walk() if isinstance(each, ast.Return | ast.Binary | ast.Unary))
+        add(_list_variables(*results), [function.name.lower()])
+    return influences
+
+
+_SET = "parametersetname"
+
+
+def _list_variables(*nodes: ast.Node) -> set[str]:
+    """The variables that expressions read. What a command returns for its arguments comes from the cluster."""
+    names: set[str] = set()
+    words: set[str] = set()
+    waiting = list(nodes)
+    while waiting:
+        match node := waiting.pop():
+            case ast.Variable():
+                names.add(node.name.lower().rpartition(":")[2])
+            case ast.Constant():
+                words.add(ast.constant_name(node))
+            case ast.Command():
+                names.add(ast.constant_name(node.name))
+            case _:
+                waiting += node.children()
+    return names | (words if "psboundparameters" in names else words & {_SET})

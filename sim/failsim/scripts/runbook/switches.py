@@ -1,0 +1,102 @@
+"""Checks a PowerShell script with the switches that the user has left out, alone and together.
+
+A switch that changes nothing by itself, or that prevents every change as a dry run does, is not combined with others,
+unless it guards a command that no run has reached.
+"""
+
+from collections.abc import Container, Iterator, Sequence
+from itertools import combinations, islice
+
+from msgspec.structs import replace
+
+from failsim.history.account import Entry
+from failsim.judge.rule_ids import INCOMPLETE_CHECK, NOT_REACHED, UNCHECKED
+from failsim.scenario.model import Scenario
+from failsim.scripts.report.findings import FIRST_LINE, WARNING, LineFinding
+from failsim.scripts.runbook.other_runs import (
+    DecideWith,
+    OtherRuns,
+    list_losses,
+    list_new_warnings,
+    revise_account,
+    try_inputs,
+)
+from failsim.scripts.runbook.parameters import MissingParameter, list_missing_parameters, with_switches
+from failsim.scripts.runbook.removals import list_removal_warnings
+from failsim.scripts.runbook.rule import Decision
+from failsim.syntax.note_wording import Weight
+from failsim.syntax.reason import get_argument
+
+MAX_COMBINATIONS = 26
+"""That is every combination of two to five switches."""
+
+_Switches = tuple[MissingParameter, ...]
+
+
+def check_switches(
+    result: OtherRuns, own: Decision, cluster: Scenario, decide_with: DecideWith, undo_modes: Container[str]
+) -> None:
+    """Add to `result`. `undo_modes`: the switches that it already covers, because they must run after the change."""
+    script = own.scenario.scripts[0]
+    switches = [each for each in list_missing_parameters(script) if each.is_switch and each.argument not in undo_modes]
+    tried: dict[_Switches, Decision] = {}
+
+    def try_switches(chosen: _Switches) -> None:
+        name = " ".join(switch.argument for switch in chosen)
+        for decision in try_inputs(decide_with, cluster, [with_switches(script, chosen)]):
+            tried[chosen] = decision
+            result.decisions.append(decision)
+            condition = f"with the argument{'s' if chosen[1:] else ''} {name}"
+            found = [*list_losses(decision), *list_removal_warnings([decision])]
+            result.warnings += list_new_warnings(condition, found, decision, own)
+            result.not_reached |= revise_account(result.list_idle(own), own, decision, name)
+
+    for switch in switches:
+        try_switches((switch,))
+    if result.fails:
+        return
+
+    together = _list_combinations(switches, own, tried)
+    for chosen in islice(together, MAX_COMBINATIONS):
+        try_switches(chosen)
+    if next(together, None):
+        text = "not every combination of the switches was checked; settle some after '--', as in -Name:$false"
+        result.warnings.append(LineFinding(FIRST_LINE, WARNING, text, INCOMPLETE_CHECK, Weight.DOUBT))
+    elif tried:
+        result.not_reached |= dict(_settle_unreached(result, own, list(tried.values())))
+        result.note_checked(f"the script with {', '.join(switch.argument for switch in switches)}")
+
+
+def _list_combinations(
+    switches: Sequence[MissingParameter], own: Decision, tried: dict[_Switches, Decision]
+) -> Iterator[_Switches]:
+    def list_changes(decision: Decision) -> set[object]:
+        return {statement for case in decision.cases for statement in case.change_statements}
+
+    unreached = (entry for each in (own, *tried.values()) for entry in each.outcome.not_reached)
+    guards = {parameter for entry in unreached for parameter in get_argument(entry.why, "parameters") or ()}
+    changes = {switch: list_changes(decision) for (switch,), decision in tried.items()}
+    usual = list_changes(own)
+    usable = tuple(switch for switch in switches if changes.get(switch) or not usual)
+    deciding = [switch for switch in usable if switch in guards or changes.get(switch) != usual]
+    for size in range(2, len(deciding) + 1):
+        yield from combinations(deciding, size)
+    if len(usable) > max(len(deciding), 1):
+        yield usable
+
+
+def _settle_unreached(result: OtherRuns, own: Decision, tried: Sequence[Decision]) -> Iterator[tuple[Entry, Entry]]:
+    """A command that no switch reaches stays a doubt only if something else hides it, such as a missing value."""
+    for entry in result.list_idle(own):
+        if entry.code != UNCHECKED or entry in result.not_reached:
+            continue
+        versions = (each for run in (own, *tried) for each in run.outcome.not_reached if each.command == entry.command)
+        hidden = (each for each in versions if each.code == UNCHECKED and not _needs_only_switches(each, tried))
+        yield entry, next(hidden, replace(entry, code=NOT_REACHED, remedy=""))
+
+
+def _needs_only_switches(entry: Entry, tried: Sequence[Decision]) -> bool:
+    """Whether each parameter that hides a command is a switch that some run has reversed."""
+    parameters = get_argument(entry.why, "parameters")
+    always_missing = set.intersection(*(set(list_missing_parameters(each.scenario.scripts[0])) for each in tried))
+    return bool(parameters) and always_missing.isdisjoint(parameters)

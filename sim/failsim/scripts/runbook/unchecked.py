@@ -1,0 +1,104 @@
+"""Decides which of the commands that no case reaches rule out a pass.
+
+A branch that the cluster file or a given argument rules out is no doubt. One that a missing argument hides is, if it
+can write a checkpointed key, or stop or move a resource.
+"""
+
+from collections.abc import Iterable, Iterator, Sequence
+
+from msgspec.structs import replace
+
+from failsim.history.account import Entry, Location, may_write_registry
+from failsim.judge.rule_ids import UNCHECKED
+from failsim.registry import Win32
+from failsim.scenario.model import Scenario
+from failsim.scripts.runbook.case import CheckedCase
+from failsim.syntax import lazy_re as re
+from failsim.syntax.graphs import find_all_reachable
+from failsim.syntax.reason import as_variant, get_argument, get_kind, with_arguments
+from failsim.syntax.sequences import distinct
+
+_STOPS_OR_MOVES = re.compile_nocase(
+    r"(?:Stop|Restart|Suspend|Move)-|Remove-ClusterCheckpoint|shutdown|(?:net1?|sc)\b.*\bstop\b"
+    r"|cluster\b.*/(?:off|move|stop|pause|fail|removecheck)"
+)
+_CLUSTER_CMDLET = re.compile_nocase(r"(?:Get|Set|Add|Update)-Cluster(?:Parameter|ResourceDependency|Quorum)\b")
+_KEY = re.compile_nocase(r"""(?:HKLM:?|HKEY_LOCAL_MACHINE)\\([^'"\s$%!*]*)""")
+_VARIABLE = re.compile(r"\$(?:\w+:)?(\w+)")
+_ASSIGNMENT = re.compile(r"\$(?:\w+:)?(\w+)\s*(?:\+?=|\bin\b)([^\n;]*)")
+
+
+def mark_unchecked(entries: Sequence[Entry], cases: Sequence[CheckedCase]) -> list[Entry]:
+    """Give the code `UNCHECKED`, and the line that resolves it, to each command that rules out a pass."""
+    scenario = cases[0].scenario
+    relevant = [entry for entry in entries if can_lose_change(entry, scenario)]
+    marked = dict(_mark_after_needless_start(relevant, cases))
+    if relevant and scenario.scripts and scenario.scripts[0].shell == "powershell":
+        marked |= _mark_hidden_by_parameters(relevant, scenario)
+    return [marked.get(entry, entry) for entry in entries]
+
+
+def can_lose_change(entry: Entry, scenario: Scenario) -> bool:
+    """Whether a command that did not run may write a checkpointed key, or stop or move a resource."""
+    if _STOPS_OR_MOVES.match(entry.text):
+        return True
+    if not may_write_registry(entry) or _CLUSTER_CMDLET.match(entry.text):
+        return False
+    paths = [path.lower() for text in _expand(entry.text, scenario) for path in _KEY.findall(text)]
+    keys = [str(key).lower() for resource in scenario.cluster.resources.values() for key in resource.checkpoints]
+    may_overlap = any(path.startswith(key) or key.startswith(path) for path in paths for key in keys)
+    return may_overlap or not paths or bool(scenario.assumed_checkpoints) or any("wow6432" in path for path in paths)
+
+
+def _expand(command: str, scenario: Scenario) -> set[str]:
+    """The command, and all that a script assigns to its variables."""
+    values: dict[str, list[str]] = {}
+    for script in scenario.scripts:
+        for name, value in _ASSIGNMENT.findall(script.text):
+            values.setdefault(name.lower(), []).append(value)
+
+    def list_values(text: str) -> Iterator[str]:
+        return (value for name in _VARIABLE.findall(text) for value in values.get(name.lower(), ()))
+
+    return find_all_reachable([command], list_values)
+
+
+def _mark_hidden_by_parameters(entries: Iterable[Entry], scenario: Scenario) -> Iterator[tuple[Entry, Entry]]:
+    from failsim.scripts.runbook.parameters import find_deciding_parameters  # noqa: PLC0415 - only for PowerShell
+
+    deciding = find_deciding_parameters(scenario.scripts[0])
+    for entry in entries:
+        reasons = get_argument(entry.why, "uses") or [entry.why]  # each call of a function has its own
+        places = ((get_argument(why, "where"), get_kind(why) == "jump") for why in reasons)
+        missing = distinct(
+            parameter
+            for where, is_jump in places
+            if isinstance(where, Location)
+            for parameter in deciding.get((where.main_line, is_jump), ())
+        )
+        if missing:
+            argument = min(missing, key=lambda parameter: parameter.is_switch).argument
+            why = with_arguments(as_variant(entry.why, "clause"), parameters=missing)
+            remedy = f"to check it, add '-- {argument}' to the command; {_IF_NEVER}"
+            yield entry, replace(entry, why=why, remedy=remedy, code=UNCHECKED)
+
+
+_IF_NEVER = "if it will not run, add the comment 'failsim: ignore[not-reached] <your reason>'"
+
+
+def _mark_after_needless_start(entries: Iterable[Entry], cases: Sequence[CheckedCase]) -> Iterator[tuple[Entry, Entry]]:
+    """A script that tests the exit code of `net start` expects a stopped service, and skips its work otherwise."""
+    starts = [
+        monitor.locations[command]
+        for monitor in (case.run.monitor for case in cases if not case.forced_failures)
+        for command, error in monitor.refused.items()
+        if error.number == Win32.SERVICE_ALREADY_RUNNING.value and command in monitor.locations
+    ]
+    for entry in filter(may_write_registry, entries):
+        where = get_argument(entry.why, "where")
+        if isinstance(where, Location) and (
+            start := next((at for at in starts if at.main_line <= where.main_line), None)
+        ):
+            why = f"{as_variant(entry.why, 'clause')}, after the start on {start} fails because the service is running"
+            remedy = f"start the service only if it is stopped; {_IF_NEVER}"
+            yield entry, replace(entry, why=why, remedy=remedy, code=UNCHECKED)
