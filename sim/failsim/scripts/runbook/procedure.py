@@ -22,6 +22,7 @@ from failsim.explore.checker.strategy import StartMerging
 from failsim.explore.runs.deadline import OutOfTimeError, is_out_of_time
 from failsim.explore.runs.rerun import run_scenario
 from failsim.history.account import GUESSED_OWNER, NOT_UNDONE, WRONG_KEY
+from failsim.history.fates import Cause
 from failsim.judge.conditions import OwnerCondition
 from failsim.judge.verdict import Verdict
 from failsim.judge.wording import format_line_ranges
@@ -79,6 +80,11 @@ TRIALS, TRIAL_LINES = (12, 60), 800
 SEARCH_FURTHER = "A quick search found no fix. Add --fix for a full search."
 
 NO_TIME_FOR_FIX = "No time was left to search for a fix. Raise --within."
+
+WAIT_FOR_ROLE = (
+    "Fix: make the change on the owner node while the resource is online: before the stop or move, "
+    "or after you have waited for the resource to come online."
+)
 
 HAS_SUPPRESSIONS = (
     "--fix does not rewrite a procedure that has 'failsim: ignore' comments, because it could change what they accept; "
@@ -442,6 +448,8 @@ class Procedure:
         is_quick = not (thorough or self.options.every)
         fixed = self.correct(self.text, trials if is_quick else None)
         advice = SEARCH_FURTHER if fixed is None else describe_fix(fixed)
+        if not advice and self._needs_to_wait(result):
+            advice = WAIT_FOR_ROLE  # the commands for one write would suit only one of the timings
         if fixed and fixed.summary and not fixed.refusal:
             if is_quick and has_open_timing(self.decide_once(fixed.text)):
                 advice += " --fix checks that in every timing, and prints the corrected procedure if it passes."
@@ -450,6 +458,12 @@ class Procedure:
                 if may_be_lost and fixed.keeps_everything:
                     advice += " It is safe in each of these cases."
         return result.with_fix(fixed, advice)
+
+    def _needs_to_wait(self, result: ProcedureResult) -> bool:
+        """Whether pasted commands lose a change only if the cluster is still busy with an earlier line."""
+        causes = {write.cause for run in result.examples.values() for write in run.writes if write.fails}
+        is_race = bool(causes) and causes <= {Cause.OFFLINE_EDIT, Cause.PENDING_EDIT, Cause.WRONG_NODE}
+        return is_race and not (is_script(self.file) or self.cluster.may or self.decide_once(self.text).certain)
 
     @cached_property
     def text(self) -> str:

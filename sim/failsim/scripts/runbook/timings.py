@@ -1,4 +1,4 @@
-"""The default search over the timings of a procedure, and which timings it varies, so that a result claims no more than that.
+"""The default search over the timings of a procedure, and a description of what it varies.
 
 A script that limits a wait also gets a slow start or stop (at least 20 s), and one that outlasts the wait. A command on
 a busy role, a failback, and a drain without `-Wait` can each be 60 s late. After a direct stop of a clustered service,

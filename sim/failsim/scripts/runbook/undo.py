@@ -255,7 +255,7 @@ def _find_change(decision: Decision) -> CheckedCase | None:
 
 
 def _apply_change(change: CheckedCase, cluster: Scenario) -> Scenario:
-    """Return the cluster with the registries, files, owners, states and checkpoints that a case leaves before its failover."""
+    """Return the cluster with the registries, files, owners, states and checkpoints that a case leaves."""
     scenario = change.scenario
     running = start_run(replace(scenario, steps=scenario.steps[:-1]) if get_failing_node(scenario) else scenario)
     running.finish()
