@@ -297,7 +297,7 @@ class Verdict(ScenarioResult):
             *self.scenario_notes,
             *self.application_warnings,
             *(self.step_warnings if self.case_warnings is None else self.case_warnings),
-            *list_unreached(self.monitor, self.not_reached),
+            *list_unreached(self.monitor, self.not_reached if self.case_warnings is None else ()),
             *self.loss_warnings,
             *self.outage_warnings,
         )

@@ -21,6 +21,7 @@ from failsim.judge.wording import inflect, join_with_and
 from failsim.report import account
 from failsim.scripts.report.changes import describe_changes
 from failsim.scripts.report.offline import list_left_offline
+from failsim.scripts.report.unanalyzed import has_unanalyzed
 from failsim.syntax import lazy_re as re
 from failsim.syntax.note_wording import Weight
 from failsim.syntax.sequences import distinct
@@ -36,6 +37,12 @@ ASSUMED, OWNER, TOLERATED = "assumed", "owner", "tolerated"
 
 FIRST_LINE = Location(1)
 """The location of a finding that belongs to no line."""
+
+_LEFT_BEHIND = (
+    *(rule_ids.LEFT_OFFLINE, rule_ids.CHECKPOINT_REMOVED),
+    *(rule_ids.CLUSTER_SERVICE_DISABLED, rule_ids.MISSING_ON_REPLICA),
+)
+"""The warnings about the state in which a run ends."""
 
 _Mistake = tuple[Location | None, str, str]
 """The location, text and rule id of a warning."""
@@ -73,6 +80,11 @@ class LineFinding(NamedTuple):
     def as_note(self) -> LineFinding:
         """The same warning for a run in which a command or the cluster is made to fail. The operator sees that."""
         return self if self.id == rule_ids.QUORUM_LOST else self._replace(weight=Weight.NOTE, summary="")
+
+    @property
+    def as_uncertain(self) -> LineFinding:
+        """The same warning for a run with an unresolved line, which may be the one that puts it right."""
+        return self.as_note if self.id in _LEFT_BEHIND else self
 
     @property
     def label(self) -> str:
@@ -155,7 +167,7 @@ def list_warnings(verdict: Verdict) -> list[LineFinding]:
     for left in list_left_offline(verdict):
         warning = make_warning(left.location, left.message, rule_ids.LEFT_OFFLINE)
         found.append((warning if left.is_unintended else warning.as_note)._replace(summary=left.summary))
-    return found
+    return [warning.as_uncertain for warning in found] if has_unanalyzed(verdict) else found
 
 
 def _find_quorum_loss(verdict: Verdict) -> Iterator[_Mistake]:

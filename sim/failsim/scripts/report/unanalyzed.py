@@ -1,4 +1,6 @@
-"""Finds the unresolved line on which the fate of a later change may depend."""
+"""Finds the unresolved lines that make a loss or another finding uncertain."""
+
+from collections.abc import Iterator
 
 from failsim.history import account
 from failsim.history.account import Entry, Status
@@ -20,13 +22,22 @@ _ONLY_EDITS = re.compile_nocase(
 
 def find_unanalyzed_before(verdict: Verdict, write: WriteVerdict) -> Entry | None:
     """Return the first unresolved line before a write that may start, stop or move a resource."""
+    earlier = (entry for after, entry in _list_unknown_actions(verdict) if after < write.event.command)
+    return next((entry for entry in earlier if entry.location != write.location), None)
+
+
+def has_unanalyzed(verdict: Verdict) -> bool:
+    """Whether an unresolved line may put right what the run leaves behind, such as an offline resource."""
+    return any(_list_unknown_actions(verdict))
+
+
+def _list_unknown_actions(verdict: Verdict) -> Iterator[tuple[int, Entry]]:
+    """Yield each such line with the ID of the last event before it."""
     monitor = verdict.monitor
     if monitor.facts.unanalyzed is None:
-        return None
+        return
     unresolved = {entry.line_and_text for entry in monitor.entries(Status.UNRESOLVED)}  # without the suppressed ones
-    earlier = (each for after, each in monitor.annotations if after < write.event.command)
-    for entry in (each.entry for each in earlier if isinstance(each, Noted)):
+    for after, entry in ((after, each.entry) for after, each in monitor.annotations if isinstance(each, Noted)):
         is_unknown = entry.line_and_text in unresolved and entry.code not in _WITHOUT_EFFECT
-        if is_unknown and entry.location != write.location and not _ONLY_EDITS.fullmatch(entry.text):
-            return entry
-    return None
+        if is_unknown and not _ONLY_EDITS.fullmatch(entry.text):
+            yield after, entry

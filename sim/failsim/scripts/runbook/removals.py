@@ -18,6 +18,7 @@ from failsim.judge.findings.warnings import list_permanent_removals
 from failsim.judge.wording import join_with_and
 from failsim.registry import KeyPath, as_typed
 from failsim.scripts.report.findings import LineFinding, make_warning
+from failsim.scripts.report.unanalyzed import has_unanalyzed
 from failsim.scripts.runbook.case import CheckedCase
 from failsim.scripts.runbook.conditions import UNKNOWN_CONDITION, describe_when
 from failsim.scripts.runbook.owners import list_moves
@@ -54,9 +55,11 @@ def list_removal_warnings(decisions: Sequence[Decision]) -> list[LineFinding]:
                 problem = f"The checkpoint of {resource} on {as_typed(key)} stays removed if {condition}."
                 message = f"{problem} Add it back on every path."
                 warning = make_warning(location, message, rule_ids.CHECKPOINT_REMOVED)
-                is_reported = all(case.reports_failure(searched.cases[0]) or case.stopped for case in exits)
+                is_excused = all(
+                    case.reports_failure(searched.cases[0]) or has_unanalyzed(case.verdict) for case in exits
+                )
                 is_stated = searched is decisions[0].searched
-                warnings[removal] = warning if is_stated and not is_reported else warning.as_note
+                warnings[removal] = warning if is_stated and not is_excused else warning.as_note
     return list(warnings.values())
 
 
