@@ -128,7 +128,7 @@ def test_a_test_for_an_argument_excuses_only_storing_it(use):
 
 @pytest.mark.parametrize("test", ["[%1]==[undo]", "'%1'=='undo'", '"%1" equ "undo"', 'not "%~1" neq "undo"'])
 def test_any_comparison_can_select_an_undo_mode(test):
-    assert judge(f"if {test} {LOSS} else {SET} 82") == (True, {"unsafe-undo"})
+    assert judge(f"if {test} {LOSS} else {SET} 82") == (False, {"unsafe-undo"})
     assert judge(f"if {test} ({SET} 80) else {SET} 82") == (True, set())
 
 

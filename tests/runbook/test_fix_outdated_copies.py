@@ -5,7 +5,7 @@ import pytest
 import failsim
 from failsim.explore.repair.outdated_copies import with_outdated_copies
 from failsim.scripts.runbook.fix import find_correction
-from tests.support.two_role_checks import CLUSTER, EDIT, START, STOP, UNDO, check, cluster, shown
+from tests.support.two_role_checks import CLUSTER, EDIT, START, STOP, UNDO, check, cluster
 
 REMOVE = r"Remove-ClusterCheckpoint -ResourceName App -CheckpointName SOFTWARE\App -Force"
 ADD = r"Add-ClusterCheckpoint -ResourceName App -RegistryCheckpoint SOFTWARE\App"
@@ -134,19 +134,19 @@ def test_a_loop_over_nodes_removes_the_checkpoint_once(file, lines):
 
 
 @pytest.mark.parametrize(
-    ("lines", "cause"),
+    ("lines", "cause", "passed"),
     [
-        (("if (Test-Path a) { throw 'busy' }", ON_ALL, ADD), "`Test-Path a` on line 2 is true"),
-        (("if (Test-Path a) { exit 0 }", ON_ALL, ADD), "`Test-Path a` on line 2 is true"),
-        (("try {", f"{COPY} -ea Stop", ON_ALL, ADD, "} catch { Write-Warning $_ }"), "on line 3 fails"),
-        ((STRICT, ON_ALL, ADD), "on line 3 fails"),
+        (("if (Test-Path a) { throw 'busy' }", ON_ALL, ADD), "`Test-Path a` on line 2 is true", True),
+        (("if (Test-Path a) { exit 0 }", ON_ALL, ADD), "`Test-Path a` on line 2 is true", False),
+        (("try {", f"{COPY} -ea Stop", ON_ALL, ADD, "} catch { Write-Warning $_ }"), "on line 3 fails", True),
+        ((STRICT, ON_ALL, ADD), "on line 3 fails", True),
     ],
 )
-def test_each_exit_without_the_checkpoint_is_reported(lines, cause):
+def test_each_exit_without_the_checkpoint_is_reported_and_fails_unless_it_is_an_error(lines, cause, passed):
     result = check(REMOVE, *lines)
     (warning,) = (finding for finding in result.findings() if finding.id == "checkpoint-removed")
     assert (warning.location.line, cause in warning.message) == (1, True)
-    assert shown(result).endswith("a checkpoint can stay removed.")
+    assert result.passed is passed
 
 
 def test_a_checkpoint_that_is_added_on_every_path_needs_no_warning():

@@ -29,7 +29,7 @@ def check(text, **options):
 def test_a_lucky_timing_does_not_pass(text):
     result, single = check(text), check(EDIT).to_json()
     document = result.to_json()
-    assert (result.passed, document["passed"], result.is_check_implied) == (False, False, True)
+    assert (result.passed, document["passed"]) == (False, False)
     assert single.keys() - {"owner_conditions"} <= document.keys()
     assert document["failures"]
     assert {"lost", "stranded"} & {each["fate"] for each in document["writes"]}

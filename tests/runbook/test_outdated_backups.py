@@ -165,7 +165,7 @@ def test_a_value_that_the_backup_lacks_is_lost_with_the_deleted_key(nodes):
 
 def test_a_start_with_the_imported_data_counts_although_a_later_line_corrects_it():
     correct = r"Set-ItemProperty HKLM:\SOFTWARE\App Database NEW"
-    assert check(*COPIES["reg copy"], correct).passed is True
+    assert [each.id for each in check(*COPIES["reg copy"], correct).findings()] == ["unverified-copy"]
     [lost] = check(*COPIES["reg copy"], STOP, START, correct).verdict.lost_settings
     assert (lost.text, lost.cause) == (f"{REVERTS} temporarily", "outdated-backup")
 

@@ -7,7 +7,7 @@ import pytest
 
 from failsim.history.questions import FAILS
 from failsim.scenario.script_protocol import Inputs
-from failsim.scripts.runbook import procedure
+from failsim.scripts.runbook import procedure, timings
 from failsim.scripts.runbook.fix import find_correction
 from failsim.scripts.runbook.owners import decide
 from failsim.scripts.runbook.repair.checkpoint_routine import FUNCTION, insert_routine
@@ -30,7 +30,7 @@ def find_race_free(*lines):
     """Return the decision in the default timing, and its cases that need no other."""
     scenario = procedure.build_procedure_scenario("\n".join(lines), "a.ps1", cluster(), Inputs())
     decision = decide(CaseSearch(scenario, RunSettings()))
-    return decision, list(procedure.list_race_free(decision))
+    return decision, list(timings.list_race_free(decision))
 
 
 def compare(lines, monkeypatch):
@@ -43,8 +43,8 @@ def compare(lines, monkeypatch):
         return explore(self, scenario)
 
     monkeypatch.setattr(procedure.Procedure, "explore", count)
-    for shortcut in (procedure.list_race_free, lambda _: ()):
-        monkeypatch.setattr(procedure, "list_race_free", shortcut)
+    for shortcut in (timings.list_race_free, lambda _: ()):
+        monkeypatch.setattr(timings, "list_race_free", shortcut)
         result = check(*lines)
         results.append((result.passed, {(each.id, each.location) for each in result.findings()}))
     assert results[0] == results[1], lines
@@ -115,9 +115,9 @@ def test_commands_that_race_in_a_parallel_block_are_no_rollback(monkeypatch):
 @pytest.mark.slow
 def test_the_timings_of_a_fix_are_searched_only_on_request(monkeypatch):
     lines = f"{STOP} -Wait 60", EDIT, START
-    assert "tested with one timing" not in shown(check(*lines, fix=True))
-    monkeypatch.delattr(procedure, "list_race_free")
-    assert "tested with one timing" in shown(check(*lines, recommend=True))
+    assert "--fix checks that in every timing" not in shown(check(*lines, fix=True))
+    monkeypatch.delattr(timings, "list_race_free")
+    assert "--fix checks that in every timing" in shown(check(*lines, recommend=True))
 
 
 def check_seed(seed, monkeypatch):
@@ -168,5 +168,5 @@ def test_a_batch_rollback_waits_so_that_a_failing_role_cannot_move_without_its_c
         decide(CaseSearch(build(text), RunSettings())) for text in (corrected, corrected.replace('" wait\n', '"\n'))
     )
     assert (waiting.passed, list(waiting.outcome.not_reached)) == (True, [])
-    assert list(procedure.list_race_free(waiting)) == list(waiting.cases)
+    assert list(timings.list_race_free(waiting)) == list(waiting.cases)
     assert find_delayed_failure(racing).lost_settings

@@ -42,9 +42,10 @@ def test_an_unknown_command_is_inconclusive(line, arguments):
     assert check(line, arguments=arguments).passed is None
 
 
+@pytest.mark.slow
 def test_a_script_that_moves_its_own_instance_does_not_pass_with_another_owner():
     move = 'cluster group "SQL Server (PAY)" /moveto:DB2'
-    assert check(f"EXEC xp_cmdshell '{move}'", f"EXEC xp_cmdshell '{ADD}'").passed is None
+    assert check(f"EXEC xp_cmdshell '{move}'", f"EXEC xp_cmdshell '{ADD}'").passed is False
 
 
 WRITE = r"EXEC xp_instance_regwrite 'HKEY_LOCAL_MACHINE', 'Software\Microsoft\MSSQLServer\MSSQLServer', 'A', REG_SZ, ''"

@@ -72,7 +72,8 @@ def test_check_states_what_it_has_varied() -> None:
     assert fixed.startswith("Not varied: other delays between lines (none), a resource's speed after a late command")
     assert fixed.endswith("a checkpoint's save (0.2 s).")
     assert "the time between lines (1 s to 5 s)" in check(EDIT, check=True, pace="1s-5s").context.timings[0]
-    assert not check(EDIT).context.timings
+    assert list(check(EDIT).context.timings) == [varied, fixed]
+    assert not check(EDIT, seed=1).context.timings
 
 
 ON_OWNER = f"Invoke-Command (Get-ClusterGroup Role).OwnerNode.Name {{ {EDIT} }}"

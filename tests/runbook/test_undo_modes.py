@@ -71,7 +71,7 @@ def list_findings(result):
 def test_the_mode_is_found_and_judged(template, arguments, name):
     result = check_template(template, is_safe=False, arguments=arguments.split())
     (warning,) = result.findings()
-    assert (result.passed, warning.id) == (True, "unsafe-undo")
+    assert (result.passed, warning.id) == (False, "unsafe-undo")
     assert warning.message.startswith(f"with the argument {name}: lost (offline-edit): Port = 80 reverts to 8080")
     assert result.text.split("\n")[warning.location.line - 1].endswith(" 80")
 
@@ -139,17 +139,17 @@ def test_the_undo_starts_with_the_owners_and_checkpoints_of_the_change():
     assert list_findings(check(*added, r"sp HKLM:\SOFTWARE\New On 0")) == []
 
 
-def test_a_line_that_cannot_be_checked_stays_not_reached():
+def test_a_line_that_cannot_be_checked_is_a_doubt():
     result = check(SWITCH, f"if (-not $Rollback) {{ {EDIT}; exit }}", STOP, r"reg import D:\by-hand.reg", START)
-    assert (result.passed, list_findings(result)) == (True, [(4, "not-reached")])
+    assert (result.passed, list_findings(result)) == (None, [(4, "not-reached")])
     assert "with the argument -Rollback, and could not be checked" in shown(result)
 
 
-def test_other_findings_of_the_mode_are_warnings():
+def test_other_findings_of_the_mode_have_their_own_weight():
     start = SWITCH, f"if (-not $Rollback) {{ {EDIT}; exit }}"
     assert list_findings(check(*start, UNDO, STOP)) == [(4, "left-offline")]
     result = check(*start, rf"if (Test-Path C:\stop) {{ {STOP} }}", UNDO, START)
-    assert (result.passed, list_findings(result)) == (True, [(4, "unsafe-undo")])
+    assert (result.passed, list_findings(result)) == (None, [(4, "unsafe-undo")])
     assert r"(offline-edit) if `Test-Path C:\stop` on line 3 is true" in shown(result)
 
 
@@ -167,7 +167,7 @@ def test_the_warning_can_be_suppressed(rule):
 
 def test_every_timing_is_checked_on_request():
     result = check_template(f"{SWITCH}\nif ($Rollback) {BRANCHES}", is_safe=False, check=True)
-    assert (result.passed, list_findings(result)) == (True, [(4, "unsafe-undo")])
+    assert (result.passed, list_findings(result)) == (False, [(4, "unsafe-undo")])
 
 
 @pytest.mark.parametrize("given", [WITHOUT_OLD_DATA, None])
@@ -186,10 +186,10 @@ def test_sql_server_has_an_undo_too():
 
 
 @pytest.mark.parametrize("name", ["Trace", "NoRollback", "RemoveLogs"])
-def test_other_switches_cost_no_run(name, monkeypatch):
+def test_other_switches_are_tried_without_the_change_before_them(name, monkeypatch):
     monkeypatch.setattr(undo, "_apply_change", None)
     result = check(f"param([switch]${name})", EDIT, f"if (${name}) {{ {UNDO} }}")
-    assert list_findings(result) == [(3, "not-reached")]
+    assert (result.passed, list_findings(result)) == (True, [])
 
 
 @pytest.mark.sampled(one_in=2)
@@ -324,7 +324,7 @@ def test_the_change_and_its_undo_may_need_different_arguments(template, argument
     for is_safe in (False, True):
         result = check_template(template, is_safe=is_safe, arguments=arguments.split())
         assert {finding.id for finding in result.findings()} - {"not-reached"} == (set() if is_safe else {rule})
-        assert result.passed is (is_safe or rule == "unsafe-undo")
+        assert result.passed is is_safe
 
 
 LIKE = "param($m)\nif ($m -like 'roll*') "
@@ -352,8 +352,11 @@ MARK = f"sp {KEY} Undone 1"
 def test_old_data_does_not_hide_a_loss_if_the_change_is_not_found(template, arguments, rule):
     result = check_template(template, is_safe=False, arguments=arguments.split())
     (finding,) = (each for each in result.findings() if each.id != "not-reached")
-    assert (result.passed, finding.id) == (rule == "already-set", rule)
-    assert f"lost (offline-edit): Port = 80 reverts to {81 if result.passed else 'the changed data'}" in finding.message
+    assert (result.passed, finding.id) == (None if rule == "already-set" else False, rule)
+    assert (
+        f"lost (offline-edit): Port = 80 reverts to {81 if result.passed is None else 'the changed data'}"
+        in finding.message
+    )
     assert (" undo " in shown(result)) is (rule == "lost-undo")
 
     safe = check_template(template, is_safe=True, arguments=arguments.split())
@@ -366,11 +369,21 @@ def test_old_data_does_not_hide_a_loss_if_the_change_is_not_found(template, argu
         f"icm A, B {{ {UNDO} }}",
         f"$p = (gp {KEY}).Port; icm B {{ sp {KEY} Port $using:p }}",
         rf"reg export HKLM\SOFTWARE\App C:\old.reg /y; {STOP}; reg import C:\old.reg; {START}",
-        f"{MARK}; {STOP}; {UNDO}; {START}",
     ],
 )
 def test_repeating_the_data_is_no_lost_undo(text):
     assert check(text, strict=True).passed is True
+
+
+def test_a_safe_change_does_not_hide_an_offline_edit_of_the_same_data():
+    result = check(MARK, STOP, UNDO, START)
+    assert (result.passed, list_findings(result)) == (None, [(3, "already-set")])
+
+
+def test_the_undo_starts_with_the_states_that_the_change_leaves():
+    start = SWITCH, f"if (-not $Rollback) {{ {EDIT}; {STOP}; exit }}"
+    assert check(*start, UNDO, START).passed is False
+    assert check(*start, START, UNDO).passed is True
 
 
 def test_an_undo_may_delete_what_only_the_change_adds():

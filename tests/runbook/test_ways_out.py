@@ -92,16 +92,16 @@ def test_fix_reports_untested_checkpoint_commands(fix, removes):
 
 def test_fix_reports_an_unsafe_undo(fix):
     result = fix(CHANGE, STOP, UNDO, START)
-    assert (result.exit_code, "no fix is needed" in result.stderr) == (0, False)
-    assert "a.ps1:3:1: warning: with the argument -Rollback: lost" in result.stderr
-    assert result.stderr.endswith("the script's undo mode is not safe.\n")
+    assert (result.exit_code, "no fix is needed" in result.stderr) == (1, False)
+    assert "a.ps1:3:1: error: with the argument -Rollback: lost" in result.stderr
+    assert result.stderr.endswith("FAIL: the undo on line 3 does not survive a failover.\n")
 
 
 def test_fix_checks_the_undo_of_the_corrected_text(fix):
     result = fix(SWITCH, STOP, "if ($Rollback) {", UNDO, "} else {", "Copy-Item a b", EDIT, "}", START)
     line = result.stdout.split("\n").index(UNDO) + 1
-    assert f"a.ps1 (corrected):{line}:1: warning: with the argument -Rollback: lost" in result.stderr
-    assert "PASS: with the fix" in result.stderr
+    assert f"a.ps1 (corrected):{line}:1: error: with the argument -Rollback: lost" in result.stderr
+    assert f"FAIL: with the fix, the undo on line {line} does" in result.stderr
 
 
 def test_fix_does_not_pass_a_selected_undo_that_is_lost(fix):
@@ -120,10 +120,10 @@ def test_fix_accepts_a_safe_or_suppressed_undo(fix, lines):
 
 def test_fix_says_why_it_leaves_a_write_that_is_already_set(fix):
     result = fix(STOP, UNDO, START)
-    assert (result.exit_code, "no fix is needed" in result.stderr) == (0, False)
+    assert (result.exit_code, "no fix is needed" in result.stderr) == (3, False)
     assert "put the old data in the cluster file first" in result.stderr
     assert "no fix is needed" in fix(UNDO, STOP, START).stderr
 
 
 def test_fix_reports_a_checkpoint_that_can_stay_removed(fix):
-    assert fix(REMOVE, NODE, ON_ALL, ADD).stderr.endswith("a checkpoint can stay removed.\n")
+    assert "stays removed if" in fix(REMOVE, NODE, ON_ALL, ADD).stderr

@@ -93,7 +93,7 @@ def fix(procedure: Procedure, *, out: str | None = None, diff: bool = False) -> 
     cited_name = (out or f"{file} (corrected)") if is_changed else file
     if cited_text != result.text:  # a warning line shifts the line numbers
         more, verdict = procedure.check_ways_out(cited_text, procedure.decide_once(cited_text).verdict)
-        shown, _ = _list_findings(verdict, more)
+        shown, accepted = _list_findings(verdict, more)
         summary, *check_messages = (LINE_REFERENCE.sub(_shift_lines, line) for line in (summary, *check_messages))
 
     _deliver(file, data, saved, corrected, out, _choose_kind(shell, corrected), diff=diff)

@@ -179,6 +179,9 @@ NOTHING_CHECKED, TOO_MANY_CASES = "nothing-checked", "too-many-cases"
 UNCHECKED_HANDLER = "unchecked-handler"
 """The code of an entry for an error handler's write that runs in no case."""
 
+UNCHECKED = "unchecked"
+"""The code of an entry for a command that no case of a script reaches, if that rules out a pass."""
+
 RECORDED = "recorded"
 """The code of an entry for a run whose timing differs from that in which an application was recorded."""
 

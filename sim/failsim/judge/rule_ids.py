@@ -25,9 +25,6 @@ NOT_REACHED = "not-reached"
 UNFINISHED = "unfinished"
 INCOMPLETE_CHECK = "incomplete-check"
 
-UNCHECKED = "unchecked"
-"""The `Entry.code` of a command that no case of a script reaches, if that rules out a pass."""
-
 WEIGHTS = {
     **notes.WARNING_CODES,
     **dict.fromkeys((QUORUM_LOST, LEFT_OFFLINE, LOST_UNDO, UNSAFE_UNDO), Weight.FAILURE),

@@ -10,6 +10,8 @@ from failsim.judge.failures.uncertainty import CERTAIN, Uncertainty
 from failsim.judge.loss_windows.loss_window import LossWindow
 from failsim.judge.verdict import Verdict
 
+LIMIT_REACHED = "the search reached its limit of work; add --check for a search without that limit"
+
 
 class CheckFailure(NamedTuple):
     """A failure, the number of schedules that have it, and the shortest of them. `run` is None without a token."""

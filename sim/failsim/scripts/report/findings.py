@@ -7,7 +7,7 @@ from typing import NamedTuple
 
 from failsim.cluster.membership import QUORUM_LOST
 from failsim.history import events
-from failsim.history.account import NOT_UNDONE, NOTHING_CHECKED, REJECTED, Entry, Location
+from failsim.history.account import NOT_UNDONE, NOTHING_CHECKED, REJECTED, UNCHECKED, Entry, Location
 from failsim.history.fates import Fate
 from failsim.judge import rule_ids
 from failsim.judge.conditions import OwnerCondition
@@ -204,7 +204,7 @@ def _convert_entries(entries: Iterable[Entry], rule: str) -> Iterable[LineFindin
             continue
         location = entry.location if entry.location.line else FIRST_LINE
         own_rule = NOT_DECIDED if entry.is_about_cluster and rule == NOT_RUN else rule
-        weight = Weight.DOUBT if entry.code == rule_ids.UNCHECKED else Weight.NOTE
+        weight = Weight.DOUBT if entry.code == UNCHECKED else Weight.NOTE
         message = account.describe_entry(entry)
         converted.append(LineFinding(location, own_rule, message, rule_ids.entry_rule_id(entry), weight))
     return dict.fromkeys(converted)

@@ -48,7 +48,7 @@ from failsim.report.console.terminal import print_item, print_paragraph, print_w
 from failsim.report.result_summary import Summary
 from failsim.scripts.report import finding_rows
 from failsim.scripts.report.acceptance import WARNINGS, Acceptance
-from failsim.scripts.report.checked_timings import CheckedTimings
+from failsim.scripts.report.checked_timings import LIMIT_REACHED, CheckedTimings
 from failsim.scripts.report.finding_rows import FindingPrinter, FindingRow, list_failing_rows, list_surviving_rows
 from failsim.scripts.report.findings import NOT_REACHED
 from failsim.scripts.report.pair_summary import PairSummary
@@ -401,8 +401,9 @@ def _describe_unchanged(result: CheckedTimings) -> str:
 
 def _show_search_hints(checks: Sequence[CheckedTimings], slow_lines: Sequence[str], out: Console) -> None:
     """Print how to let an incomplete search finish."""
-    if any(check.unfinished and not check.interrupted for check in checks):
-        is_full = any(get_argument(line, "is_memory_full") for check in checks for line in check.unfinished)
+    reasons = [line for check in checks if not check.interrupted for line in check.unfinished]
+    if reasons and not any(LIMIT_REACHED in line for line in reasons):  # that reason has its own hint
+        is_full = any(get_argument(line, "is_memory_full") for line in reasons)
         limits = "--max-memory" if is_full else "--at-most or --within"
         hint = f"To finish the check, raise {limits}, or use a smaller --pace range."
         print_warning(out, hint)

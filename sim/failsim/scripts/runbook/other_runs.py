@@ -7,16 +7,16 @@ from dataclasses import dataclass, field
 from msgspec.structs import replace
 
 from failsim.driver.run import RunError
-from failsim.history.account import Entry, Location, Status
+from failsim.history.account import UNCHECKED, Entry, Location, Status
 from failsim.history.fates import Fate
 from failsim.history.notes import ScenarioNote, make_assumption
-from failsim.judge.rule_ids import CONDITIONAL_LOSS, INCOMPLETE_CHECK, UNCHECKED
+from failsim.judge.rule_ids import CONDITIONAL_LOSS, INCOMPLETE_CHECK
 from failsim.scenario.model import Scenario
 from failsim.scenario.script_protocol import InputError, Inputs
 from failsim.scripts.report.findings import FIRST_LINE, WARNING, LineFinding, findings
 from failsim.scripts.runbook.conditions import list_case_warnings
 from failsim.scripts.runbook.rule import Decision
-from failsim.scripts.runbook.unchecked import can_lose_change
+from failsim.scripts.runbook.unchecked import can_lose_change, has_other_obstacle
 from failsim.syntax.note_wording import Label, Weight
 from failsim.syntax.sequences import distinct
 from failsim.syntax.yaml_document import ScenarioError
@@ -89,7 +89,7 @@ def list_new_warnings(
 
 def revise_account(idle: Iterable[Entry], own: Decision, other: Decision, name: str) -> dict[Entry, Entry | None]:
     """Return the replacement of each entry whose command the run with the argument `name` gets to."""
-    skipped = {entry.line_and_text for entry in other.outcome.not_reached}
+    skipped = {entry.line_and_text: entry for entry in other.outcome.not_reached}
     known = {entry.line_and_text for entry in own.outcome.unresolved}
     unresolved = (entry for entry in other.outcome.unresolved if not entry.is_about_cluster)
     doubts = {entry.location: entry for entry in unresolved if entry.line_and_text not in known}
@@ -105,7 +105,9 @@ def revise_account(idle: Iterable[Entry], own: Decision, other: Decision, name: 
     general = next((doubt for location, doubt in doubts.items() if location not in listed), None)
     revised: dict[Entry, Entry | None] = {}
     for entry in entries:
-        if entry.line_and_text in skipped:
+        if (still := skipped.get(entry.line_and_text)) is not None:
+            if entry.code == UNCHECKED and has_other_obstacle(entry, still, own.scenario):
+                revised[entry] = still
             continue
         revised[entry] = None
         if doubt := doubts.get(entry.location, general):

@@ -1,9 +1,10 @@
-"""The parameters of a PowerShell script that got no argument, and the conditions that they may decide.
+"""What may decide the conditions of a PowerShell script: a parameter without an argument, or another node.
 
 Scopes and the order of statements are ignored, so a condition may be listed for too many parameters.
 """
 
 from collections.abc import Iterable, Iterator, Sequence
+from functools import partial
 from typing import NamedTuple
 
 from failsim.scenario.model import Script
@@ -13,6 +14,7 @@ from failsim.scripts.runbook.undo_modes import FLAG_TYPES, bind_arguments
 from failsim.syntax.graphs import find_reachable
 from failsim.syntax.powershell import nodes as ast
 from failsim.syntax.powershell.parser import parse_script
+from failsim.syntax.sequences import select_instances
 
 
 class MissingParameter(NamedTuple):
@@ -73,10 +75,7 @@ def find_deciding_parameters(script: Script) -> dict[tuple[int, bool], list[Miss
     tree = parse_script(script.text)
     influences = _find_influences(tree)
 
-    def list_lines(*nodes: ast.Node) -> range:
-        offsets = [each.at for node in nodes for each in node.walk()]
-        return range(script.text.count("\n", 0, min(offsets)) + 1, script.text.count("\n", 0, max(offsets)) + 2)
-
+    list_lines = partial(_list_lines, script.text)
     deciding: dict[tuple[int, bool], list[MissingParameter]] = {}
     for parameter in missing:
         variables = find_reachable(parameter.name, lambda name: influences.get(name, ()))
@@ -87,6 +86,37 @@ def find_deciding_parameters(script: Script) -> dict[tuple[int, bool], list[Miss
                 for place in {*((line, False) for line in (first, *own)), *((line, True) for line in list_lines(node))}:
                     deciding.setdefault(place, []).append(parameter)
     return deciding
+
+
+def list_parallel_tests(text: str) -> set[int]:
+    """The lines that test a state in a remote block which may run on several nodes, and which stops or moves a role."""
+    lines: set[int] = set()
+    for command in select_instances(ast.Command, parse_script(text).walk()):
+        if ast.constant_name(command.name) not in ("invoke-command", "icm") or not _may_be_parallel(command):
+            continue
+        nodes = list(command.walk())
+        names = [ast.constant_name(each.name) for each in select_instances(ast.Command, nodes)]
+        if sum(name.startswith(("stop-", "restart-", "move-")) for name in names) > 1:  # one may be the skipped one
+            tests = (test for node in nodes for test in _list_conditions(node))
+            lines.update(line for test in tests if _reads_state(test) for line in _list_lines(text, test))
+    return lines
+
+
+def _may_be_parallel(command: ast.Command) -> bool:
+    is_limited = any(
+        each.name.lower().startswith("thr") for each in select_instances(ast.NamedArgument, command.arguments)
+    )
+    targets = (each for each in command.values if not isinstance(each, ast.ScriptBlock))
+    return not is_limited and not all(isinstance(each, ast.Constant) for each in targets)
+
+
+def _reads_state(test: ast.Node) -> bool:
+    return any(ast.constant_name(each.name) == "state" for each in select_instances(ast.Member, test.walk()))
+
+
+def _list_lines(text: str, *nodes: ast.Node) -> range:
+    offsets = [each.at for node in nodes for each in node.walk()]
+    return range(text.count("\n", 0, min(offsets)) + 1, text.count("\n", 0, max(offsets)) + 2)
 
 
 def _list_conditions(node: ast.Node) -> Sequence[ast.Node]:

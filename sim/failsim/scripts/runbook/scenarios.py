@@ -13,7 +13,7 @@ from failsim.explore.reruns.slow_end import estimate_slow_end, list_own_limits
 from failsim.explore.runs.job import Job
 from failsim.explore.runs.nothing_checked import find_script_error
 from failsim.explore.runs.rerun import RunResult
-from failsim.history.account import Entries
+from failsim.history.account import UNCHECKED, Entries
 from failsim.history.expect import PROCEDURE
 from failsim.history.notes import (
     SCRIPT_ERROR,
@@ -26,7 +26,7 @@ from failsim.history.notes import (
 from failsim.judge.failures.failure import Failure, Subject
 from failsim.judge.findings.warnings import list_unreached
 from failsim.judge.outages.estimate import Estimate
-from failsim.judge.rule_ids import LEFT_OFFLINE, QUORUM_LOST, UNCHECKED
+from failsim.judge.rule_ids import LEFT_OFFLINE, QUORUM_LOST
 from failsim.results import Run
 from failsim.scenario.loader import PROCEDURE_TITLE
 from failsim.scenario.model import Scenario

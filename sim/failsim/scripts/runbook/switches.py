@@ -9,8 +9,8 @@ from itertools import combinations, islice
 
 from msgspec.structs import replace
 
-from failsim.history.account import Entry
-from failsim.judge.rule_ids import INCOMPLETE_CHECK, NOT_REACHED, UNCHECKED
+from failsim.history.account import UNCHECKED, Entry
+from failsim.judge.rule_ids import INCOMPLETE_CHECK, NOT_REACHED
 from failsim.scenario.model import Scenario
 from failsim.scripts.report.findings import FIRST_LINE, WARNING, LineFinding
 from failsim.scripts.runbook.other_runs import (

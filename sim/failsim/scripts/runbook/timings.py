@@ -19,6 +19,7 @@ from failsim.judge.verdict import Verdict
 from failsim.judge.wording import format_seconds, join_with_and
 from failsim.scenario.cases import without_holders
 from failsim.scenario.model import Scenario
+from failsim.scripts.report.checked_timings import LIMIT_REACHED
 from failsim.scripts.runbook.case import SKIPPED, CheckedCase
 from failsim.scripts.runbook.conditions import list_case_warnings
 from failsim.scripts.runbook.disturbances.races import can_race, vary_delays
@@ -31,9 +32,6 @@ _DURATIONS = {
     "resource_offline": "a resource's stop",
     "checkpoint_save": "a checkpoint's save",
 }
-
-
-LIMIT_REACHED = "the search reached its limit of work; add --check for a search without that limit"
 
 
 def search_timings(once: Decision, explore: Callable[[Scenario], Check], ranged: CaseSearch | None = None) -> Decision:

@@ -1,15 +1,15 @@
 """Decides which of the commands that no case reaches rule out a pass.
 
 A branch that the cluster file or a given argument rules out is no doubt. One that a missing argument hides is, if it
-can write a checkpointed key, or stop or move a resource.
+can write a checkpointed key, or stop or move a resource. So is one that needs an event that is not simulated.
 """
 
 from collections.abc import Iterable, Iterator, Sequence
+from typing import TYPE_CHECKING
 
 from msgspec.structs import replace
 
-from failsim.history.account import Entry, Location, may_write_registry
-from failsim.judge.rule_ids import UNCHECKED
+from failsim.history.account import UNCHECKED, Entry, Location, may_write_registry
 from failsim.registry import Win32
 from failsim.scenario.model import Scenario
 from failsim.scripts.runbook.case import CheckedCase
@@ -17,6 +17,9 @@ from failsim.syntax import lazy_re as re
 from failsim.syntax.graphs import find_all_reachable
 from failsim.syntax.reason import as_variant, get_argument, get_kind, with_arguments
 from failsim.syntax.sequences import distinct
+
+if TYPE_CHECKING:
+    from failsim.scripts.runbook.parameters import MissingParameter
 
 _STOPS_OR_MOVES = re.compile_nocase(
     r"(?:Stop|Restart|Suspend|Move)-|Remove-ClusterCheckpoint|shutdown|(?:net1?|sc)\b.*\bstop\b"
@@ -34,6 +37,7 @@ def mark_unchecked(entries: Sequence[Entry], cases: Sequence[CheckedCase]) -> li
     relevant = [entry for entry in entries if can_lose_change(entry, scenario)]
     marked = dict(_mark_after_needless_start(relevant, cases))
     if relevant and scenario.scripts and scenario.scripts[0].shell == "powershell":
+        marked |= _mark_unsimulated(relevant, scenario)
         marked |= _mark_hidden_by_parameters(relevant, scenario)
     return [marked.get(entry, entry) for entry in entries]
 
@@ -63,26 +67,54 @@ def _expand(command: str, scenario: Scenario) -> set[str]:
     return find_all_reachable([command], list_values)
 
 
-def _mark_hidden_by_parameters(entries: Iterable[Entry], scenario: Scenario) -> Iterator[tuple[Entry, Entry]]:
+def has_other_obstacle(entry: Entry, still: Entry, scenario: Scenario) -> bool:
+    """Whether a run with more arguments gets past the parameters that hide `entry`, and skips it as `still`."""
+    own = set(get_argument(entry.why, "parameters") or ())
+    return bool(own) and own.isdisjoint(next(_list_hiding_parameters([still], scenario)))
+
+
+def _list_hiding_parameters(entries: Iterable[Entry], scenario: Scenario) -> Iterator[tuple[MissingParameter, ...]]:
     from failsim.scripts.runbook.parameters import find_deciding_parameters  # noqa: PLC0415 - only for PowerShell
 
     deciding = find_deciding_parameters(scenario.scripts[0])
     for entry in entries:
-        reasons = get_argument(entry.why, "uses") or [entry.why]  # each call of a function has its own
-        places = ((get_argument(why, "where"), get_kind(why) == "jump") for why in reasons)
-        missing = distinct(
-            parameter
-            for where, is_jump in places
-            if isinstance(where, Location)
-            for parameter in deciding.get((where.main_line, is_jump), ())
-        )
+        places = ((get_argument(why, "where"), get_kind(why) == "jump") for why in _list_reasons(entry))
+        lines = ((where.main_line, is_jump) for where, is_jump in places if isinstance(where, Location))
+        yield distinct(parameter for line in lines for parameter in deciding.get(line, ()))
+
+
+def _list_reasons(entry: Entry) -> list[str]:
+    """Each call of a function has its own reason."""
+    return get_argument(entry.why, "uses") or [entry.why]
+
+
+def _mark_hidden_by_parameters(entries: Sequence[Entry], scenario: Scenario) -> Iterator[tuple[Entry, Entry]]:
+    for entry, missing in zip(entries, _list_hiding_parameters(entries, scenario), strict=True):
         if missing:
             argument = min(missing, key=lambda parameter: parameter.is_switch).argument
             why = with_arguments(as_variant(entry.why, "clause"), parameters=missing)
-            remedy = f"to check it, add '-- {argument}' to the command; {_IF_NEVER}"
-            yield entry, replace(entry, why=why, remedy=remedy, code=UNCHECKED)
+            yield _mark(entry, why, f"to check it, add '-- {argument}' to the command")
 
 
+def _mark_unsimulated(entries: Iterable[Entry], scenario: Scenario) -> Iterator[tuple[Entry, Entry]]:
+    """Mark what needs an error that no case has, or another node's copy of a remote block at the same time."""
+    from failsim.scripts.runbook.parameters import list_parallel_tests  # noqa: PLC0415 - only for PowerShell
+
+    parallel = list_parallel_tests(scenario.scripts[0].text)
+    for entry in entries:
+        where = get_argument(entry.why, "where")
+        if isinstance(where, Location) and where.main_line in parallel:
+            why = f"the test on {where} may run while another node stops or moves the role, which is not simulated"
+            yield _mark(entry, why, "test the state after the block, or add -ThrottleLimit 1")
+        elif may_write_registry(entry) and any(get_argument(why, "guards") for why in _list_reasons(entry)):
+            yield _mark(entry, "an error handler calls it, but no simulated error enters that handler", _ENTER_HANDLER)
+
+
+def _mark(entry: Entry, why: str, remedy: str) -> tuple[Entry, Entry]:
+    return entry, replace(entry, why=why, remedy=f"{remedy}; {_IF_NEVER}", code=UNCHECKED)
+
+
+_ENTER_HANDLER = "add -ErrorAction Stop to the commands that it guards"
 _IF_NEVER = "if it will not run, add the comment 'failsim: ignore[not-reached] <your reason>'"
 
 
@@ -100,5 +132,4 @@ def _mark_after_needless_start(entries: Iterable[Entry], cases: Sequence[Checked
             start := next((at for at in starts if at.main_line <= where.main_line), None)
         ):
             why = f"{as_variant(entry.why, 'clause')}, after the start on {start} fails because the service is running"
-            remedy = f"start the service only if it is stopped; {_IF_NEVER}"
-            yield entry, replace(entry, why=why, remedy=remedy, code=UNCHECKED)
+            yield _mark(entry, why, "start the service only if it is stopped")

@@ -64,13 +64,14 @@ def check_undo_modes(own: Decision, cluster: Scenario, decide_with: DecideWith) 
         # With a setting such as `-Action Disable`, this run is the change, and a likelier mode is its undo.
         modes = [mode for mode in modes if mode.rank > given.rank]
     _check_idle_writes(result, own, cluster, decide_with, is_undo=is_undo)
-    if modes and (change := _find_change(own)):
+    change = _find_change(own) if modes else None
+    if change:
         _check_other_modes(result, modes, own, _apply_change(change, cluster), decide_with)
     _check_undo_branches(result, own, cluster, decide_with)
     if script.shell == "powershell" and not own.certain:
         from failsim.scripts.runbook.switches import check_switches  # noqa: PLC0415 - only for PowerShell
 
-        check_switches(result, own, cluster, decide_with, [mode.name for mode in modes] if result.decisions else ())
+        check_switches(result, own, cluster, decide_with, [mode.name for mode in modes] if change else ())
     return result
 
 

@@ -1,0 +1,217 @@
+"""Without options, a script passes only if no change is lost or unchecked, and nothing stays offline by accident."""
+
+import pytest
+
+import failsim
+from failsim.scripts.runbook import timings
+from tests.runbook.small_checks import check, cluster
+from tests.support.two_role_checks import EDIT, START, STOP, shown
+
+SET_MODE = r"Set-ItemProperty HKLM:\SOFTWARE\App Mode fast"
+LOSS = f"{STOP}; {EDIT}; {START}"
+MOVE = "Move-ClusterGroup G -Node B"
+
+
+def judge(*lines, **options):
+    """The result, and the ids of the findings that decide it."""
+    result = check(*lines, **options)
+    return result.passed, {each.id for each in result.findings() if each.id != "not-reached" or each.weight != "note"}
+
+
+def paste(*lines, **options):
+    return failsim.check_procedure("a.txt", cluster(), text="\n".join(lines), **options)
+
+
+# --- every timing
+
+
+def test_pasted_commands_are_checked_at_every_pace():
+    lines = f"{MOVE} -Wait 0", f"Invoke-Command B {{ {EDIT} }}"
+    result = paste(*lines, recommend=True)
+    document = result.to_json()
+    assert (result.passed, document["passed"], "schedules" in document) == (False, False, False)
+    assert document["writes"][0]["fate"] in ("lost", "stranded")
+    assert "after you have waited" in shown(result)
+    assert "Stop-ClusterResource" not in shown(result)
+    assert paste(MOVE, lines[1]).passed is True
+
+
+def test_a_search_at_its_limit_is_inconclusive_and_check_removes_the_limit(monkeypatch):
+    monkeypatch.setattr(timings, "DEFAULT_BUDGET", 1)
+    result = paste(EDIT, STOP, START)
+    assert (result.passed, "add --check" in shown(result), "--at-most" in shown(result)) == (None, True, False)
+    assert paste(EDIT, STOP, START, check=True).passed is True
+
+
+# --- switches and missing arguments
+
+
+@pytest.mark.parametrize(
+    ("parameters", "lines", "arguments"),
+    [
+        ("[switch]$A", f"if ($A) {{ {STOP} }}; {EDIT}; {START}", "argument -A:"),
+        ("[switch]$A", f"{STOP}; if (-not $A) {{ {START} }}; {EDIT}; {START}", "argument -A:"),
+        ("[bool]$A = $true", f"if ($A) {{ {EDIT} }} else {{ {LOSS} }}", "argument -A:$false"),
+        ("[switch]$A, [switch]$B", f"{SET_MODE}; if ($A) {{ {STOP} }}; if ($B) {{ {EDIT} }}; {START}", "-A -B:"),
+        ("[switch]$A, [switch]$B", f"{SET_MODE}; if ($A -and $B) {{ {LOSS} }}", "-A -B:"),
+    ],
+)
+def test_a_switch_is_tried_both_ways(parameters, lines, arguments):
+    result = check(f"param({parameters})", lines)
+    assert (result.passed, arguments in result.reasons[0]) == (False, True)
+
+
+def test_a_given_switch_is_not_reversed():
+    assert check("param([switch]$A)", f"if ($A) {{ {STOP} }}", EDIT, START, arguments=["-A:$false"]).passed is True
+
+
+def test_safe_switches_leave_no_finding():
+    lines = "param([switch]$DryRun, [switch]$Restart)", "if ($DryRun) { return }", EDIT
+    assert check(*lines, f"if ($Restart) {{ {STOP}; {START} }}", strict=True).passed is True
+
+
+@pytest.mark.parametrize(
+    "lines",
+    [
+        ("param($Port)", f"if ($Port) {{ {EDIT} }}"),
+        ("param([int]$Port = 0)", "$wanted = $Port -gt 1024", f"if ($wanted) {{ {STOP} }}"),
+        ("param($Port)", "if ($Port) { $go = $true }", f"if ($go) {{ {MOVE} }}"),
+        ("param($Port)", "if (-not $PSBoundParameters.ContainsKey('Port')) {", "return }", EDIT),
+        ("param($Port)", f"function Set-Port {{ {EDIT} }}", "if ($Port) { Set-Port }"),
+        ("param($Port = 'same')", f"switch ($Port) {{ 'new' {{ {EDIT} }} }}"),
+        ("param($Port, [switch]$A)", "if ($A) {", f"if ($Port) {{ {EDIT} }} }}"),
+        ("param($Port, [switch]$DryRun)", "if ($DryRun) { return }", f"if ($Port) {{ {EDIT} }}"),
+    ],
+)
+def test_a_missing_argument_that_hides_a_change_is_asked_for(lines):
+    result = check(lines[0], SET_MODE, *lines[1:])
+    assert (result.passed, "'-- -Port VALUE'" in shown(result)) == (None, True)
+
+
+@pytest.mark.parametrize(
+    "lines",
+    [
+        ("param($Log)", r"$key = 'HKLM:\SOFTWARE\Logging'", "if ($Log) { Set-ItemProperty $key File $Log }"),
+        ("param($Port)", f"if ($Port) {{ {START} }}"),
+        ("param($Port)", f"if ($Port) {{ {EDIT} }} # failsim: ignore[not-reached] never passed"),
+        ("param($Log)", rf"if ((gp HKLM:\SOFTWARE\App).Port -eq 1) {{ {LOSS} }}"),
+        ("param([switch]$A)", "if ($A) {", rf"if ((gp HKLM:\SOFTWARE\App).Port -eq 1) {{ {LOSS} }} }}"),
+        ("param([switch]$Undo)", "if ($Undo) {", rf"if ((gp HKLM:\SOFTWARE\App).Port -eq 1) {{ {LOSS} }} }}"),
+    ],
+)
+def test_other_unreached_commands_are_no_doubt(lines):
+    assert judge(lines[0], SET_MODE, *lines[1:]) == (True, set())
+
+
+@pytest.mark.parametrize(
+    "lines",
+    [
+        ("net start App", f"if ($LASTEXITCODE -eq 0) {{ {EDIT} }}"),
+        (
+            f"function Undo {{ {LOSS} }}",
+            r"if ((gp HKLM:\SOFTWARE\App).Port -eq 1) { Undo }",
+            f"try {{ {SET_MODE} -ea 0 }} catch {{ Undo }}",
+        ),
+        pytest.param(
+            (
+                f"icm B, A {{ if ($env:COMPUTERNAME -eq 'A') {{ {STOP}; {START} }}",
+                f"elseif ((Get-ClusterResource App).State -ne 'Online') {{ {MOVE} }} }}",
+            ),
+            marks=pytest.mark.slow,
+        ),
+    ],
+)
+def test_a_change_that_needs_an_event_that_is_not_simulated_is_a_doubt(lines):
+    assert judge(SET_MODE, *lines) == (None, {"not-reached"})
+
+
+@pytest.mark.parametrize(
+    ("lines", "passed"),
+    [
+        ((EDIT, rf"if ((gp HKLM:\SOFTWARE\App).Port -eq 1) {{ {LOSS} }}"), True),
+        (("param($Port)", SET_MODE, f"if ($Port) {{ {EDIT} }}"), None),
+        ((EDIT, "if (Test-Path a) { throw 'late' }"), True),
+        ((r"if ((gp HKLM:\SOFTWARE\App).Port -eq 80) { throw 'guard' }",), True),
+    ],
+)
+def test_the_scenario_of_a_script_has_its_result(lines, passed):
+    scenario = failsim.runbook("a.ps1", cluster(), text="\n".join(lines))
+    assert (check(*lines).passed, failsim.run(scenario).passed, failsim.check(scenario).passed) == (passed,) * 3
+
+
+# --- what stays offline
+
+
+def build_role(*, depends):
+    resources = {"Name": {"type": "Network Name"}, "Web App": {"depends_on": ["Name"]} if depends else {}}
+    return {"cluster": {"release": 2019, "nodes": ["A", "B"], "roles": {"Web": {"resources": resources}}}}
+
+
+RESTART_NAME = "Stop-ClusterResource Name; Start-ClusterResource Name"
+
+
+@pytest.mark.parametrize(
+    ("file", "text", "passed", "ending"),
+    [
+        ("a.ps1", RESTART_NAME, False, "Web App stays offline."),
+        ("a.cmd", "cluster res Name /off /wait\ncluster res Name /on /wait", False, "Web App stays offline."),
+        ("a.ps1", f"{RESTART_NAME}; Start-ClusterGroup Web", True, "."),
+        ("a.ps1", f"Stop-ClusterResource 'Web App'; {RESTART_NAME}", True, "; Web App stays offline."),
+        ("a.cmd", 'cluster res "Web App" /off /wait', True, "; Web App stays offline."),
+        ("a.ps1", "Get-ClusterGroup Web | Stop-ClusterGroup; Start-ClusterResource Name", True, "stays offline."),
+        ("a.cmd", "cluster group Web /off /wait", True, "stay offline."),
+        (
+            "a.ps1",
+            "Stop-ClusterResource Name # failsim: ignore[left-offline] agreed",
+            True,
+            "offline; 2 findings suppressed.",
+        ),
+        ("a.ps1", rf"{RESTART_NAME}; .\Start-Rest.ps1", None, "could not be analyzed."),
+    ],
+)
+def test_only_what_is_stopped_by_name_may_stay_offline(file, text, passed, ending):
+    result = failsim.check_procedure(file, build_role(depends=True), text=text)
+    assert (result.passed, result.summarize().reason[-len(ending) :]) == (passed, ending)
+
+
+def test_the_fix_starts_what_stays_offline():
+    role = build_role(depends=True)
+    start = 'Start-ClusterResource -Name "Web App"'
+    assert f"Fix: add {start}" in failsim.check_procedure("a.ps1", role, text=RESTART_NAME).reasons[0]
+    assert failsim.check_procedure("a.ps1", role, text=f"{RESTART_NAME}; {start}", strict=True).passed is True
+    assert failsim.run(failsim.runbook("a.ps1", role, text=RESTART_NAME)).passed is False
+
+
+@pytest.mark.parametrize(("last", "is_noted"), [("", True), ("Start-ClusterGroup Web", False)])
+def test_unknown_dependencies_get_a_note(last, is_noted):
+    result = failsim.check_procedure("a.ps1", build_role(depends=False), text=f"{RESTART_NAME}\n{last}")
+    assert (result.passed, "no dependencies are known in the role Web" in shown(result)) == (True, is_noted)
+
+
+def test_a_stop_outside_the_cluster_gets_a_note():
+    assert "line 2 stops the service of App outside the cluster" in shown(check(EDIT, "Restart-Service App"))
+    assert "outside the cluster" not in shown(check(EDIT, STOP, START))
+
+
+# --- unresolved lines
+
+UNKNOWN = r".\Resume-App.ps1"
+
+
+def test_a_loss_after_an_unresolved_line_is_a_doubt_without_a_fix():
+    result = check(STOP, UNKNOWN, EDIT, START, fix=True)
+    assert (result.passed, result.fix, "Fix" in shown(result)) == (None, None, False)
+    assert "if line 2, which was not analyzed, does not prevent that" in shown(result)
+    assert paste("On B:", "Swing the role over here", EDIT).passed is None
+
+
+@pytest.mark.parametrize("lines", [(STOP, EDIT, UNKNOWN, START), (STOP, r"reg import D:\other.reg", EDIT, START)])
+def test_a_loss_that_an_unresolved_line_cannot_prevent_fails(lines):
+    assert check(*lines).passed is False
+
+
+@pytest.mark.parametrize(
+    ("lines", "is_listed"), [((UNKNOWN, EDIT), False), ((EDIT, UNKNOWN), True), ((r"reg import D:\a.reg", EDIT), True)]
+)
+def test_no_edit_is_listed_as_kept_below_a_line_that_could_lose_it(lines, is_listed):
+    assert ("kept: Port" in shown(check(*lines))) is is_listed
