@@ -51,7 +51,7 @@ def test_a_search_at_its_limit_is_inconclusive_and_check_removes_the_limit(monke
     [
         ("[switch]$A", f"if ($A) {{ {STOP} }}; {EDIT}; {START}", "argument -A:"),
         ("[switch]$A", f"{STOP}; if (-not $A) {{ {START} }}; {EDIT}; {START}", "argument -A:"),
-        ("[bool]$A = $true", f"if ($A) {{ {EDIT} }} else {{ {LOSS} }}", "argument -A:$false"),
+        ("[bool]$A = $true", f"if ($A) {{ {SET_MODE} }} else {{ {LOSS} }}", "argument -A:$false"),
         ("[switch]$A, [switch]$B", f"{SET_MODE}; if ($A) {{ {STOP} }}; if ($B) {{ {EDIT} }}; {START}", "-A -B:"),
         ("[switch]$A, [switch]$B", f"{SET_MODE}; if ($A -and $B) {{ {LOSS} }}", "-A -B:"),
     ],

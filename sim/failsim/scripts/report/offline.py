@@ -1,7 +1,6 @@
 """What a procedure leaves offline, and the stops whose real effect may surprise its author."""
 
 from collections.abc import Iterator
-from itertools import pairwise
 from typing import NamedTuple
 
 from failsim.cluster.application import AnyBut
@@ -114,10 +113,12 @@ def note_stops(verdict: Verdict, plan: ClusterPlan) -> Iterator[ScenarioNote]:
 
 def _describe_direct_stops(verdict: Verdict) -> Iterator[str]:
     """A process that is stopped outside the cluster ends without a cause, just before the event of its command."""
-    for ended, command in pairwise(verdict.history):
-        is_direct = isinstance(ended, events.ProcessEnded) and ended.reason == "stopped" and not ended.because
-        if is_direct and (location := verdict.monitor.locations.get(command.id)):
-            assert isinstance(ended, events.ProcessEnded)
+    history = verdict.history
+    for ended in select_instances(events.ProcessEnded, history):
+        if ended.reason != "stopped" or ended.because:
+            continue
+        command = next((each for each in history[ended.id :] if isinstance(each, events.Command)), None)
+        if command and command.at == ended.at and (location := verdict.monitor.locations.get(command.id)):
             yield (
                 f"{location} stops the service of {ended.resource} outside the cluster. If the cluster notices, it "
                 "counts a failure, and can restart the service or move the role. Stop the resource instead."

@@ -106,7 +106,7 @@ def revise_account(idle: Iterable[Entry], own: Decision, other: Decision, name: 
     revised: dict[Entry, Entry | None] = {}
     for entry in entries:
         if (still := skipped.get(entry.line_and_text)) is not None:
-            if entry.code == UNCHECKED and has_other_obstacle(entry, still, own.scenario):
+            if entry.code == UNCHECKED and has_other_obstacle(entry, still, own.scenario, other.scenario):
                 revised[entry] = still
             continue
         revised[entry] = None

@@ -416,7 +416,7 @@ class Procedure:
                 *list_gap_warnings(decision.searched.gaps),
                 *undo.warnings,
             ),
-            is_check_stated=options.every,
+            is_check_implied=decision.check is not None and not options.every,
             sha256=self._hash_file(),
         )
 

@@ -117,7 +117,7 @@ class ProcedureResult(Concluded):
     with the default or seeded timing. `others`: runs of other cases that add to it, by disturbance ("" for none).
     `examples`: the runs of the checks, by token. `text`: the procedure. `limits`: those of the check.
     `warnings`: those of all cases. `sha256`: the file's hash, as `Get-FileHash` prints it; empty for a string.
-    `is_check_stated`: `--check` was given. Otherwise, `check` is None unless the other timings add to `verdict`.
+    `is_check_implied`: `check` is set without `--check`, because the other timings add something to `verdict`.
 
     `check` and `disturbed`: the results of `--check` and `--disturbed`. `remarks`: notices about the files that were
     read. `fix`: the correction, if one was searched for. `accepted`: the suppressed findings. `unused`: the warnings
@@ -143,7 +143,7 @@ class ProcedureResult(Concluded):
     limits: Limits = field(default_factory=Limits)
     warnings: tuple[LineFinding, ...] = ()
     sha256: str = ""
-    is_check_stated: bool = False
+    is_check_implied: bool = False
 
     def __repr__(self) -> str:
         return make_result_repr(f"check of {self.context.file!r}", RESULT_WORDS[self.passed], *self.reasons[:1])
@@ -273,7 +273,7 @@ class ProcedureResult(Concluded):
 
     def to_json(self) -> JsonObject:
         """The document of `--json`."""
-        document = dict(self.outcome.to_json() if self.is_check_stated else self._run_to_json())
+        document = dict(self._check_as_run_json() if self.is_check_implied else self.outcome.to_json())
         losses = (each for each in self.acceptance.warnings if each.weight is Weight.FAILURE)
         lines = (f"{_SUBJECTS.get(loss.id, loss.id)}: {loss.location}: {loss.message}" for loss in losses)
         document["failures"] = [*document["failures"], *lines]
@@ -301,10 +301,9 @@ class ProcedureResult(Concluded):
             document |= self.acceptance.to_json()
         return document
 
-    def _run_to_json(self) -> JsonObject:
+    def _check_as_run_json(self) -> JsonObject:
         """The keys of a single run, which is a failing one if there is any, and what only the check can tell."""
-        if self.check is None:
-            return self.verdict.to_json()
+        assert self.check is not None
         failing = (
             self.examples[shown.replay] for shown in self.check.failing.values() if shown.replay in self.examples
         )

@@ -67,10 +67,14 @@ def _expand(command: str, scenario: Scenario) -> set[str]:
     return find_all_reachable([command], list_values)
 
 
-def has_other_obstacle(entry: Entry, still: Entry, scenario: Scenario) -> bool:
-    """Whether a run with more arguments gets past the parameters that hide `entry`, and skips it as `still`."""
-    own = set(get_argument(entry.why, "parameters") or ())
-    return bool(own) and own.isdisjoint(next(_list_hiding_parameters([still], scenario)))
+def has_other_obstacle(entry: Entry, still: Entry, own: Scenario, other: Scenario) -> bool:
+    """Whether the further arguments of `other` get past what hides `entry`, and something else skips it as `still`."""
+    if not (hiding := get_argument(entry.why, "parameters")):
+        return False
+    from failsim.scripts.runbook.parameters import list_missing_parameters  # noqa: PLC0415 - only for PowerShell
+
+    given = set(list_missing_parameters(own.scripts[0])).difference(list_missing_parameters(other.scripts[0]))
+    return not given.isdisjoint(hiding) and given.isdisjoint(next(_list_hiding_parameters([still], own)))
 
 
 def _list_hiding_parameters(entries: Iterable[Entry], scenario: Scenario) -> Iterator[tuple[MissingParameter, ...]]:
