@@ -11,9 +11,9 @@ from failsim.syntax import lazy_re as re
 
 _WITHOUT_EFFECT = (
     *(account.STOPPED, account.NO_ELEMENTS, account.MISSING_INPUT),
-    *(account.WRONG_KEY, account.REJECTED, account.UNKNOWN_CHECKPOINTS),
+    *(account.WRONG_KEY, account.REJECTED, account.UNKNOWN_CHECKPOINTS, "needs-edit"),
 )
-"""The codes of entries that stand for no unknown action."""
+"""The codes of entries that stand for no unknown action. A command that needs an edit fails as it is written."""
 
 _ONLY_EDITS = re.compile_nocase(
     r"(?:(?:Set|New|Remove|Rename|Clear|Copy)-Item(?:Property)?|reg(?:edit)?(?:\.exe)?)\s[^;&|(\n]*"

@@ -20,7 +20,6 @@ from failsim.history.notes import (
     UNCHECKED_OUTAGE,
     ScenarioNote,
     ScenarioNotes,
-    accept_warning,
     make_warning,
     select_warnings,
 )
@@ -46,7 +45,7 @@ def run_all_cases(
     scenario: Scenario, policy: Policy | None, until: int | None, run: Callable[[Scenario], RunResult]
 ) -> tuple[Run, Scenario]:
     """Return the run of the case that is shown, with the result of all cases, and the scenario of that case."""
-    decision = decide(_start_search(scenario, RunSettings(policy=policy, until=until, run=run)))
+    decision = decide(CaseSearch(scenario, RunSettings(policy=policy, until=until, run=run)))
     main = decision.main
     warnings = _collect_warnings(decision)
 
@@ -86,7 +85,7 @@ def check_all_cases(
     scenario: Scenario, policy: Policy | None, until: int | None, check: Callable[[Scenario], Check]
 ) -> Check:
     """Return the check of the case that is shown, with the result of all cases."""
-    decision = decide(_start_search(scenario, RunSettings(policy=policy, until=until)), lambda case: (check(case), ()))
+    decision = decide(CaseSearch(scenario, RunSettings(policy=policy, until=until)), lambda case: (check(case), ()))
     assert decision.check is not None
     losses = dict.fromkeys(
         map(str, _list_quorum_losses(decision)), CheckedOutcome(schedules=0, replay="", departures=())
@@ -117,7 +116,14 @@ def _collect_warnings(decision: Decision) -> ScenarioNotes:
         unreached = list_unreached(decision.verdict.monitor, [entry])
         notes += (note if entry.code == UNCHECKED else note.with_parts(weight=Weight.NOTE) for note in unreached)
     notes += _list_left_offline(decision)
-    return tuple(note for note in distinct(notes) if always_stops or note.code != SCRIPT_ERROR)
+
+    # `runbook` judges a script's error by what it leaves behind.
+    counts_errors = always_stops and not _is_from_runbook(decision.scenario)
+    weighed = (
+        note.with_parts(weight=Weight.NOTE) if note.code == SCRIPT_ERROR and not counts_errors else note
+        for note in notes
+    )
+    return tuple(note for note in distinct(weighed) if always_stops or note.code != SCRIPT_ERROR)
 
 
 def _list_left_offline(decision: Decision) -> Iterator[ScenarioNote]:
@@ -127,13 +133,6 @@ def _list_left_offline(decision: Decision) -> Iterator[ScenarioNote]:
         is_failure = warning.id == LEFT_OFFLINE and warning.weight is Weight.FAILURE
         if is_failure and not is_suppressed_warning(warning, scenario.suppressions):
             yield make_warning(UNCHECKED_OUTAGE, "steps", f"{warning.location}: {warning.message}")
-
-
-def _start_search(scenario: Scenario, settings: RunSettings) -> CaseSearch:
-    """`runbook` judges a script's error by what it leaves behind, so its scenario accepts the error itself."""
-    if _is_from_runbook(scenario):
-        scenario = replace(scenario, notes=(*scenario.notes, accept_warning(SCRIPT_ERROR)))
-    return CaseSearch(scenario, settings)
 
 
 def _is_from_runbook(scenario: Scenario) -> bool:
