@@ -1,15 +1,21 @@
 """`failsim.winreg` and `Simulation.on`. test_winreg_against_windows.py compares the calls with the real module's."""
 
+import ast
 import builtins
 import importlib.util
+import inspect
+import runpy
 import sys
 from concurrent.futures import ThreadPoolExecutor
+from pathlib import Path
 
 import pytest
 
 import failsim
 from failsim import SimulationError, winreg
 from failsim.winreg import HKEY_LOCAL_MACHINE as HKLM
+from failsim.winreg.functions import delete_tree
+from failsim.winreg.process import _refuse_real_write
 from tests.support.clusters import ORDERS
 
 SUBKEY = r"SOFTWARE\Contoso\Orders"
@@ -147,3 +153,70 @@ def test_an_unknown_node_and_another_thread_are_refused(sim):
         sim.on("NODE9")
     with sim.on("NODE1"), ThreadPoolExecutor() as pool, pytest.raises(SimulationError, match="thread"):
         pool.submit(set_port, HKLM, 8080).result()
+
+
+@pytest.mark.slow
+def test_it_has_the_names_and_parameters_of_the_standard_library(monkeypatch):
+    """The reference is mypy's copy of typeshed, which covers the newest Python."""
+    stub = Path(pytest.importorskip("mypy").__file__).parent / "typeshed/stdlib/winreg.pyi"
+    nodes = list(ast.walk(ast.parse(stub.read_text(encoding="utf-8"))))
+    (handle,) = (node for node in nodes if isinstance(node, ast.ClassDef))
+    with monkeypatch.context() as newest:
+        newest.setattr(sys, "version_info", (3, 99))
+        functions = runpy.run_path(winreg.functions.__file__)
+    ours = {name: getattr(winreg, name) for name in winreg.__all__} | {
+        name: functions[name] for name in functions["__all__"]
+    }
+
+    documented = {"error", handle.name}
+    for node in nodes:
+        match node:
+            case ast.FunctionDef(name=name) if node in handle.body:
+                assert name == "handle" or name in vars(winreg.HKEYType)
+            case ast.FunctionDef(name=name, args=arguments):
+                documented.add(name)
+                parameters = list(inspect.signature(ours[name]).parameters.values())
+                assert len(parameters) == len(arguments.posonlyargs + arguments.args), name
+                assert [each.name for each in parameters[len(arguments.posonlyargs) :]] == [
+                    each.arg for each in arguments.args
+                ]
+                assert [each.default for each in parameters if each.default is not each.empty] == list(
+                    map(ast.literal_eval, arguments.defaults)
+                )
+            case ast.AnnAssign(target=ast.Name(id=name), value=value) if name.isupper():
+                documented.add(name)
+                assert value is None or ours[name] == ast.literal_eval(value), name
+    assert ours.keys() == documented
+
+
+def test_delete_tree_exists_as_in_this_python():
+    assert getattr(winreg, "DeleteTree", None) is (delete_tree if sys.version_info >= (3, 15) else None)
+    assert ("DeleteTree" in winreg.__all__) is (sys.version_info >= (3, 15))
+
+
+def test_delete_tree_removes_a_subkey_or_empties_the_key(sim):
+    with sim.on("NODE1"), winreg.CreateKey(HKLM, SUBKEY) as key:
+        for name in (r"Old\Deep", r"Other\Deep"):
+            winreg.SetValue(key, name, winreg.REG_SZ, "text")
+        delete_tree(key, "Old")
+        assert (winreg.EnumKey(key, 0), winreg.QueryInfoKey(key)[0]) == ("Other", 1)
+        assert error_of(delete_tree, key, "Old") == (FileNotFoundError, 2)
+        delete_tree(key)
+        assert winreg.QueryInfoKey(key)[:2] == (0, 0)
+    sim.do("Move-ClusterGroup Orders -Node NODE2")
+    assert (sim.registry("NODE2")[KEY], sim.result().passed) == ({}, True)
+
+
+def test_the_real_delete_tree_is_refused(sim):
+    with sim.on("NODE1"), pytest.raises(RuntimeError, match="real registry"):
+        _refuse_real_write("winreg.DeleteTree", ())
+
+
+def test_handles_are_compared_by_value(sim):
+    with sim.on("NODE1"):
+        one, other = (winreg.OpenKey(HKLM, SUBKEY) for _ in range(2))
+        held = {one}
+        assert (one == other, one == int(one)) == (False, False)
+        one.Close()
+        other.Close()
+        assert (one == other, one != other, one in held) == (True, False, True)

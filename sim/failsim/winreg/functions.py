@@ -6,6 +6,7 @@ A call that fails before it could change anything, such as deleting a missing va
 
 import os
 import re
+import sys
 from collections.abc import Sequence
 from typing import Any
 
@@ -94,6 +95,28 @@ def DeleteKeyEx(key: Handle, sub_key: str, access: int = constants.KEY_WOW64_64K
     if deleted.read().keys:
         raise to_error(Win32.ACCESS_DENIED)
     current_process().write(requests.DeleteKey(_target(deleted)))
+
+
+def delete_tree(key: Handle, sub_key: str | None = None, /) -> None:
+    """Delete a subkey with all that it contains. Without one, empty the key itself (Microsoft, "RegDeleteTreeW").
+
+    It is no transaction, so each deletion is a write of its own.
+    """
+    name = to_name(sub_key)
+    opened = OpenKey(key, name, 0, constants.KEY_ALL_ACCESS) if name else key
+    tree = resolve(opened).read()
+    for child in dict(tree.keys.items()):
+        delete_tree(opened, child)
+    if name:
+        DeleteKey(key, name)
+    else:
+        for value in dict(tree.values.items()):
+            DeleteValue(opened, value)
+
+
+if sys.version_info >= (3, 15):  # on an older Python, the program would fail on the server
+    DeleteTree = delete_tree
+    __all__ += ["DeleteTree"]
 
 
 def DeleteValue(key: Handle, value: str | None, /) -> None:

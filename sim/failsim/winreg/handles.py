@@ -97,6 +97,12 @@ class HKEYType:
     def __bool__(self) -> bool:
         return self.handle != 0
 
+    def __eq__(self, other: object) -> bool:
+        """Handles are compared by value, so all closed ones are equal (Python 3.15, "Registry Handle Objects")."""
+        return self.handle == other.handle if isinstance(other, HKEYType) else NotImplemented
+
+    __hash__ = object.__hash__  # closing a handle must not lose it in a set
+
     def __str__(self) -> str:
         return f"<PyHKEY:0x{self.handle:016X}>"
 

@@ -25,7 +25,7 @@ _REAL_WRITES = frozenset(
     f"winreg.{name}"
     for name in (
         *("CreateKey", "DeleteKey", "DeleteValue", "SetValue"),  # also raised by the Ex functions
-        *("LoadKey", "SaveKey", "DisableReflectionKey", "EnableReflectionKey"),
+        *("DeleteTree", "LoadKey", "SaveKey", "DisableReflectionKey", "EnableReflectionKey"),
     )
 )
 

@@ -17,6 +17,7 @@ from failsim.harness.pywin32 import hosting, objects
 from failsim.harness.pywin32.errors import make_error
 from failsim.harness.pywin32.modules import get_process, refuse
 from failsim.registry import KeyTree, Win32
+from failsim.winreg.functions import delete_tree
 from failsim.winreg.handles import Handle, is_open, resolve, resolve_subkey
 
 
@@ -102,15 +103,7 @@ def RegDeleteKeyEx(Key: Handle, SubKey: str, samDesired: int = 0, Transaction: o
 
 @_translate
 def RegDeleteTree(Key: Handle, SubKey: str | None) -> None:
-    key = winreg.OpenKey(Key, SubKey, 0, winreg.KEY_ALL_ACCESS) if SubKey else Key
-    tree = resolve(key).read()
-    for name in dict(tree.keys.items()):
-        RegDeleteTree(key, name)
-    if SubKey:
-        winreg.DeleteKey(Key, SubKey)
-    else:
-        for name in dict(tree.values.items()):
-            winreg.DeleteValue(key, name)
+    delete_tree(Key, SubKey)
 
 
 @_translate
