@@ -3,9 +3,12 @@
 import random
 from contextlib import suppress
 
+from msgspec.structs import replace
+
 import failsim
 from failsim import winreg
 from failsim.commands.requests import CreateKey, DeleteKey, DeleteValue, SetValue, Target
+from failsim.harness.findings import select_deciding
 from failsim.registry import KeyPath, Value
 from tests.support.runs import run_once
 
@@ -123,8 +126,19 @@ def assert_export_is_equal(sim):
     live, exported = sim.result(), run_once(failsim.loads(sim.to_yaml()))
     assert exported.fates == live.fates
     assert exported.outages == live.outages
-    assert exported.history[1:] == live.history[1:]
-    assert (exported.failures, exported.diverged) == (live.failures, None)
+    assert_same_history(exported, live)
+    assert exported.diverged is None
+
+
+def assert_same_history(exported, live):
+    """An export has the applications' findings among its problems, and so words their failures differently."""
+    findings = tuple(note.message for note in select_deciding(live.application_warnings))
+    end = live.history[-1]
+    assert exported.history[1:] == (*live.history[1:-1], replace(end, problems=end.problems + findings))
+    failures = live.failures, exported.held_to(live.standard).failures
+    own, repeated = ([line for line in each if not line.endswith(findings)] for each in failures)
+    assert own == repeated
+    assert not findings or (exported.passed, bool(live)) == (False, False)
 
 
 def check_seed(seed):

@@ -9,13 +9,14 @@ from rich.console import Console
 
 import failsim
 from failsim.report.console.terminal import show_run
+from tests.harness.random_simulations import assert_same_history
 from tests.support.job_counter import CLUSTER, KEY, MOVE, SUBKEY, edit, service, simulate, write
 from tests.support.runs import run_once
 
 
 def assert_export_is_the_same(sim):
     own, exported = sim.result(), run_once(failsim.loads(sim.to_yaml()))
-    assert exported.history[1:] == own.history[1:]
+    assert_same_history(exported, own)
     assert (exported.fates, exported.outages, exported.overwrites) == (own.fates, own.outages, own.overwrites)
     assert not exported.unresolved
 

@@ -164,7 +164,7 @@ def test_a_child_writes_as_its_application(read, write, passes, tmp_path):
         check_output(write)
         yield process.sleep("1h")
 
-    sim = failsim.Simulation(ORDERS, applications={"Orders": service})
+    sim = failsim.Simulation(ORDERS | {"accept_warnings": ["reverted-change"]}, applications={"Orders": service})
     sim.advance("5s")
     sim.do(rf"Set-ItemProperty HKLM:\{KEY} Port 8080")
     sim.advance("20s")

@@ -1,4 +1,4 @@
-"""The states that `crashes` tries besides one plain crash: a lost file, a torn append, and a crash of the recovery."""
+"""The states that `crashes` tries besides one plain crash: a lost file, a torn write, and a crash of the recovery."""
 
 import re
 
@@ -43,8 +43,8 @@ ALL_OR_NOTHING = ["a", "a", "", "ab", "ab", "", "abc", "abc", ""]
 
 
 @pytest.mark.slow
-def test_each_unsynced_file_is_also_lost_alone(points):
-    assert list(map(list_written, points(THREE_FILES))) == [*ALL_OR_NOTHING, "b", "a", "bc", "ac", "ab"]
+def test_each_unsynced_file_is_also_lost_alone_and_kept_alone(points):
+    assert list(map(list_written, points(THREE_FILES))) == [*ALL_OR_NOTHING, "b", "a", "bc", "ac", "ab", "a", "b", "c"]
 
 
 @pytest.mark.slow
@@ -62,8 +62,8 @@ def test_a_point_says_which_files_lost_what(points, only, names):
 def test_single_losses_are_sampled_first(points, monkeypatch, capsys):
     monkeypatch.setattr("failsim.harness.crashes.MAX_POINTS", 11)
     monkeypatch.setattr("failsim.harness.crashes.MIN_FILE_POINTS", 1)
-    assert list(map(list_written, points(THREE_FILES)))[:-2] == ALL_OR_NOTHING
-    assert "a sample of 11 of the 14" in capsys.readouterr().err
+    assert list(map(list_written, points(THREE_FILES)))[:-3] == ALL_OR_NOTHING
+    assert "a sample of 12 of the 17" in capsys.readouterr().err
 
 
 def get_name(sim):
@@ -90,7 +90,10 @@ registry-1:power-loss-after-save:uptimes created-1:power-loss:uptimes wrote-1:po
 wrote-2:power-loss:uptimes
 """
 """The points of 0.9.0, in its order. Users store numbers and names, so new points go at the end of `ADDED`."""
-ADDED = "wrote-2:power-loss:torn registry-1:power-loss:torn registry-1:power-loss-after-save:torn"
+ADDED = """
+wrote-2:power-loss:torn registry-1:power-loss:torn registry-1:power-loss-after-save:torn
+wrote-2:power-loss:zeroed registry-1:power-loss:zeroed registry-1:power-loss-after-save:zeroed
+"""
 
 
 @pytest.mark.slow
@@ -135,8 +138,51 @@ def test_an_unsynced_append_is_torn(points, text, torn):
     assert [sim.path(r"S:\Queue\a").read_text() for sim in points(text) if get_name(sim).endswith("torn")] == torn
 
 
+def list_damaged(points, text, ending):
+    return [sim.path(r"S:\Queue\a").read_bytes() for sim in points(text) if get_name(sim).endswith(ending)]
+
+
+@pytest.mark.slow
+@pytest.mark.parametrize(
+    ("start", "length", "torn"),
+    [
+        pytest.param(0, 2048, [b"2" * 1024 + b"1" * 1024], id="the whole file"),
+        pytest.param(510, 4, [b"1" * 510 + b"22" + b"1" * 1536], id="across a boundary"),
+        pytest.param(512, 512, [], id="one sector"),
+        pytest.param(1024, 2048, [b"1" * 1024 + b"2" * 1024], id="beyond the end"),
+    ],
+)
+def test_an_unsynced_overwrite_is_torn_between_sectors(points, start, length, torn):
+    text = (
+        OPEN.format("w") + f"file.write(b'1' * 2048); os.fsync(file); file.seek({start}); file.write(b'2' * {length})"
+    )
+    assert list_damaged(points, text, ":torn-overwrite") == torn
+
+
+@pytest.mark.slow
+def test_an_unsynced_append_is_also_replaced_by_zeros(points):
+    text = OPEN.format("a") + "file.write(b'12'); os.fsync(file); file.write(b'345')"
+    assert list_damaged(points, text, ":zeroed") == [b"\0\0", b"12\0\0\0"]
+
+
+IN_PLACE = """
+if not (Q / 'state').exists():
+    with open(Q / 'b', 'wb', 0) as file: file.write(b'1' * 65536); os.fsync(file)
+    os.replace(Q / 'b', Q / 'state')
+assert len(set((Q / 'state').read_bytes())) == 1
+time.sleep(50)
+with open(Q / 'state', 'r+b', 0) as file: file.write(b'2' * 65536); os.fsync(file)
+"""
+
+
+@pytest.mark.slow
+def test_a_state_that_is_overwritten_in_place_fails(points):
+    failed = [sim.crash_point for sim in points(IN_PLACE, recovery=None) if not sim.result().passed]
+    assert ["old data or zeros after its first 32768 bytes" in each for each in failed] == [True]
+
+
 SAVE = """
-assert len((Q / 'a').read_bytes()) in (0, 1000)
+assert (Q / 'a').read_bytes() in (b'', b'1' * 1000)
 time.sleep(50)
 with open(Q / 'b', 'wb', 0) as file: file.write(b'1' * 1000); {}
 os.replace(Q / 'b', Q / 'a')
@@ -144,7 +190,9 @@ os.replace(Q / 'b', Q / 'a')
 
 
 @pytest.mark.slow
-@pytest.mark.parametrize(("sync", "failed"), [("os.fsync(file)", []), ("", ["renamed-1:power-loss:torn"])])
+@pytest.mark.parametrize(
+    ("sync", "failed"), [("os.fsync(file)", []), ("", ["renamed-1:power-loss:torn", "renamed-1:power-loss:zeroed"])]
+)
 def test_only_a_sync_keeps_a_renamed_file_whole(points, sync, failed):
     assert [get_name(sim) for sim in points(SAVE.format(sync)) if not sim.result().passed] == failed
 
@@ -158,11 +206,11 @@ LATE_REMOVAL = REPLAY.format("time.sleep(1); append('a', True); (Q / 'journal').
 @pytest.mark.parametrize(
     ("text", "options", "outcomes"),
     [
-        pytest.param(EARLY_REMOVAL, {}, {"a"}, id="one crash"),
-        pytest.param(EARLY_REMOVAL, {"recovery": "5s"}, {"a", ""}, id="two crashes"),
-        pytest.param(EARLY_REMOVAL, {"recovery": "5s", "only": (1, 1)}, {""}, id="repeated"),
-        pytest.param(EARLY_REMOVAL, {"recovery": "5s", "only": ("created-1:kill", "removed-1:kill")}, {""}, id="named"),
-        pytest.param(LATE_REMOVAL, {"recovery": "5s"}, {"a"}, id="safe"),
+        pytest.param(EARLY_REMOVAL, {"recovery": None}, {"a"}, id="one crash"),
+        pytest.param(EARLY_REMOVAL, {}, {"a", ""}, id="two crashes"),
+        pytest.param(EARLY_REMOVAL, {"only": (1, 1)}, {""}, id="repeated"),
+        pytest.param(EARLY_REMOVAL, {"only": ("created-1:kill", "removed-1:kill")}, {""}, id="named"),
+        pytest.param(LATE_REMOVAL, {}, {"a"}, id="safe"),
     ],
 )
 def test_a_second_crash_finds_a_journal_that_is_removed_too_early(points, text, options, outcomes):
@@ -170,29 +218,32 @@ def test_a_second_crash_finds_a_journal_that_is_removed_too_early(points, text, 
     for sim in points(text, **options):
         sim.advance("5s")
         assert sim.role("Orders").online
-        assert sim.result().as_strict().passed
+        assert sim.result().passed
         found.add(list_written(sim))
     assert found == outcomes
 
 
-@pytest.mark.long
-@pytest.mark.slow
-def test_a_second_crash_skips_states_that_were_tried(points):
-    text = "for _ in range(2): (Q / 'lock').mkdir(exist_ok=True); (Q / 'lock').rmdir()"
-    # Each crash is a kill or a power loss, and the second leaves the folder or not.
-    assert sum("Second crash" in sim.crash_point for sim in points(text, recovery="1s", within="1min")) == 2 * 2 * 2
+COUNT = "settings.write('Count', settings.read('Count') + 1)"
 
 
 @pytest.mark.slow
-def test_a_second_crash_follows_registry_writes(points):
+def test_second_crashes_follow_registry_writes_and_come_last(points):
     found = []
-    for sim in points("settings.write('Count', settings.read('Count') + 1)", recovery="1s"):
-        assert sim.result().as_strict().passed
+    for sim in points(COUNT):
+        assert sim.result().passed
         found.append("Second crash" in sim.crash_point)
-    assert sum(found) == 3 * 3 - 1  # two power losses that lose one write leave the same state in either order
+    assert found == [False] * 3 + [True] * 3 * 3
 
 
-@pytest.mark.parametrize("options", [{"recovery": True}, {"only": (1, 1)}], ids=str)
+@pytest.mark.slow
+@pytest.mark.parametrize(("sample", "count", "notice"), [(None, 3 + 4, True), (2, 2 + 2, False), (9, 3 + 9, False)])
+def test_all_restarts_share_one_limit(points, monkeypatch, capsys, sample, count, notice):
+    monkeypatch.setattr("failsim.harness.crashes.MAX_POINTS", 4)
+    assert len({get_name(sim) for sim in points(COUNT, sample=sample)}) == count
+    assert ("a sample of 4 of the 9 second crashes" in capsys.readouterr().err) is notice
+
+
+@pytest.mark.parametrize("options", [{"recovery": True}, {"recovery": None, "only": (1, 1)}], ids=str)
 def test_a_second_crash_needs_a_time(points, options):
     with pytest.raises(failsim.SimulationError, match="recovery='5s'"):
         points("", **options)

@@ -89,7 +89,7 @@ def test_every_kind_of_write_counts_from_the_first_start(program):
 winreg.CreateKey(key, 'Sub'); winreg.DeleteKey(key, 'Sub'); write('New', 1); winreg.DeleteValue(key, 'New')
 winreg.CreateKey(winreg.ConnectRegistry('NODE2', winreg.HKEY_LOCAL_MACHINE), 'SOFTWARE\\\\Remote')
 time.sleep(1e6)"""
-    assert list(map(get_values, crashes(program(IMPORTS + code)))) == [OLD] * 15
+    assert list(map(get_values, crashes(program(IMPORTS + code), recovery=None))) == [OLD] * 15
 
 
 @pytest.mark.slow
@@ -126,10 +126,12 @@ def test_a_finding_after_the_last_write_is_reported(program):
 
     code = "if not read('Jobs'): write('Jobs', 1)\ntry: time.sleep(1e6)\nexcept KeyboardInterrupt: time.sleep(1e6)"
     service = program(IMPORTS + code)
-    assert [sim.result().as_strict().passed for sim in crashes(service, move, only=1)] == [False]
-    with pytest.warns(UserWarning, match="pending timeout") as caught:
+    assert [sim.result().passed for sim in crashes(service, move, only=1)] == [False]
+    assert [
+        run_once(failsim.loads(sim.to_yaml())).passed or sim.result().passed for sim in crashes(service, move, only=1)
+    ] == [False]
+    with pytest.raises(failsim.SimulationError, match="pending timeout"):
         list(crashes(service, move))
-    assert len(caught) == 1
 
 
 def test_a_lock_file_outlives_the_crash_but_not_the_run(program, tmp_path):
@@ -187,7 +189,7 @@ def test_writes_must_repeat(runs):
 
     with pytest.raises(failsim.SimulationError, match="do not repeat"):
         list(crashes(service))
-    assert len(list(failsim.crashes(make_cluster(), applications=reset, during="1s"))) == 3
+    assert len(list(failsim.crashes(make_cluster(), applications=reset, during="1s", recovery=None))) == 3
 
 
 def test_break_ends_the_program_and_names_the_point(program, capsys):

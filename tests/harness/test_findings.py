@@ -36,25 +36,28 @@ def assert_clean(machine):
 
 
 @pytest.mark.parametrize(
-    ("start", "stop", "code", "text", "passes"),
+    ("start", "stop", "code", "text"),
     [
-        ("", "time.sleep(999)", "abnormal-exit", "pending timeout of 3min", True),
-        ("", "sys.exit(5)", "abnormal-exit", "exit code 5", True),
-        ("port = read('Port')", "read('Port'); write('Port', port)", "reverted-change", "earlier value 80", True),
-        ("with contextlib.suppress(Exception): assert jobs", "raise", "failed-assert", "line 7", True),
-        ("with contextlib.suppress(Exception): import checks", "raise", "failed-assert", "checks.py", True),
-        ("put('State', 'Last')", "raise", "unprotected-state", "Last", True),
-        (f"{READ_LOG}\nput('Log', 'Offset')", "raise", "unprotected-state", "Offset", True),
-        ("", "put('State', 'Last')", "unprotected-state", "Last", False),
+        ("", "time.sleep(999)", "abnormal-exit", "pending timeout of 3min"),
+        ("", "sys.exit(5)", "abnormal-exit", "exit code 5"),
+        ("port = read('Port')", "read('Port'); write('Port', port)", "reverted-change", "earlier value 80"),
+        ("with contextlib.suppress(Exception): assert jobs", "raise", "failed-assert", "line 7"),
+        ("with contextlib.suppress(Exception): import checks", "raise", "failed-assert", "checks.py"),
+        ("put('State', 'Last')", "raise", "unprotected-state", "Last"),
+        (f"{READ_LOG}\nput('Log', 'Offset')", "raise", "unprotected-state", "Offset"),
+        ("", "put('State', 'Last')", "unprotected-state", "Last"),
     ],
 )
-def test_a_finding_is_reported_unless_it_is_accepted(program, start, stop, code, text, passes):
+def test_a_finding_fails_unless_it_is_accepted(program, start, stop, code, text):
     program("assert 1 > 2", name="checks.py")
     machine, accepting = create(program, start, stop), create(program, start, stop, accept_warnings=[code])
     for each in (machine, accepting):
         each.edit_and_move("Port", "Orders")
     result = machine.sim.result()
-    assert (result.passed, [each.code for each in result.all_warnings]) == (passes, [code])
+    assert (result.passed, [each.code for each in result.all_warnings]) == (False, [code])
+    assert machine.sim.result({"quorum": "kept"}).passed is False
+    for copy in (run_once(failsim.loads(machine.sim.to_yaml())), failsim.replay(result.replay)):
+        assert (copy.passed, text in str(copy.reasons)) == (False, True)
     with pytest.raises(AssertionError, match=text):
         machine.check_updates()
     assert_clean(accepting)
@@ -67,10 +70,28 @@ def test_an_exit_with_a_message_fails_a_stop(program):
     assert "could not save" in str(machine.sim.result().reasons)
 
 
-def test_a_frozen_clock_only_warns(program, monkeypatch):
+def test_a_frozen_clock_is_inconclusive(program, monkeypatch):
     monkeypatch.setattr("failsim.harness.programs.clocks.is_frozen", lambda _: True)
-    with pytest.warns(UserWarning, match="freezegun"):
-        create(program).check_updates()
+    machine = create(program)
+    assert machine.sim.result().passed is None
+    with pytest.raises(AssertionError, match="freezegun"):
+        machine.check_updates()
+
+
+def test_a_machine_accepts_a_command_that_its_faults_make_fail(program):
+    machine = create(program)
+    machine.crash("NODE2")
+    assert machine.sim.do("Move-ClusterGroup Orders -Node NODE2").status
+    assert_clean(machine)
+
+
+@pytest.mark.parametrize(("own", "edit", "passes"), [(81, 80, True), (81, 70, False), (80, 79, False)])
+def test_only_a_counter_may_return_to_its_earlier_number(program, own, edit, passes):
+    start = f"if read('Port') == 80 != {own}: write('Port', {own})"
+    sim = create(program, start, f"read('Port'); write('Port', {own})").sim
+    sim.do(rf"Set-ItemProperty HKLM:\{KEY} Port {edit}")
+    sim.do("Move-ClusterGroup Orders")
+    assert sim.result().passed is passes
 
 
 def test_new_value_can_edit_a_list():

@@ -91,7 +91,7 @@ def list_losses(program, storage):
         if any(lost):
             losses.append(sim.crash_point)
         else:
-            assert sim.result().as_strict().passed is True
+            assert sim.result().passed is True
     return losses
 
 

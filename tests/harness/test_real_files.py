@@ -214,7 +214,8 @@ def test_reading_and_own_files_need_no_permission(run, top, code, is_shared):
     before = describe(top)
     for _ in range(2):  # the second finds what the first has created
         with closing(failsim.Simulation(CLUSTER, shared=[top] if is_shared else [])) as sim:
-            assert (run(code, sim), sim.result().passed) == ("", True)
+            assert (run(code, sim), sim.result().failures) == ("", ())
+            assert sim.result().passed or [note.code for note in sim.result().all_warnings] == ["leaked-state"]
     release_files(sim._session)
     remove_created_files()
     assert describe(top) == before

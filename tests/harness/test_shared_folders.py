@@ -44,7 +44,8 @@ def points(program):
     def run(text, shared=None, **options):
         applications = {"Orders": program(HEAD + text + IDLE)}
         shared = shared or queue(a="1")
-        return failsim.crashes(make_cluster(), applications=applications, during="1s", shared=shared, **options)
+        options = {"during": "1s", "recovery": None, **options}  # test_crash_states.py has the second crashes
+        return failsim.crashes(make_cluster(), applications=applications, shared=shared, **options)
 
     return run
 
@@ -595,3 +596,12 @@ def test_a_rename_cannot_change_the_drive(start, target, is_refused):
     sim = start(f"(Q / 'b').write_text('2'); os.replace(Q / 'b', '{target}/b')", [r"S:\Queue", target])
     assert ("different disk drive" in str(sim.result().tracebacks)) is is_refused
     assert sim.path(f"{target}/b").exists() is not is_refused
+
+
+@pytest.mark.parametrize(
+    "text", ["(Q / 'CON').write_text('1')", "(Q / 'aux.json').touch()", "os.rename(Q / 'a', Q / 'nul')"]
+)
+def test_the_name_of_a_device_is_refused(start, text):
+    with pytest.raises(failsim.SimulationError, match="name of a device"):
+        start(text)
+    assert start("(Q / 'console.txt').touch(); (Q / 'a.con').touch()").result().passed

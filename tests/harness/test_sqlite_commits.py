@@ -3,6 +3,7 @@
 import sqlite3
 import sys
 from contextlib import closing
+from functools import partial
 from types import SimpleNamespace
 
 import pytest
@@ -99,18 +100,43 @@ JOURNALS = {
 }
 
 
-@pytest.mark.parametrize(("text", "warns"), JOURNALS.values(), ids=JOURNALS)
-def test_a_commit_without_a_journal_on_disk_gets_a_warning(options, text, warns):
+@pytest.mark.parametrize(("text", "fails"), JOURNALS.values(), ids=JOURNALS)
+def test_a_commit_without_a_journal_on_disk_fails(options, text, fails):
     with closing(failsim.Simulation(CLUSTER, **options("delete", "full", text))) as sim:
         result = sim.result()
-    assert (result.passed, result.as_strict().passed) == (True, not warns)
-    assert ["no journal on disk" in each.text for each in result.application_warnings] == [True] * warns
+    assert result.passed is (not fails)
+    assert ["no journal on disk" in each for each in result.reasons] == [True] * fails
 
 
-def test_crashes_warns_once_of_a_missing_journal(options):
-    with pytest.warns(UserWarning, match="has no journal on disk") as caught:
-        passed = [sim.result().passed for sim in failsim.crashes(CLUSTER, during="1s", **options("off", "full", ""))]
-    assert (passed, [each.filename for each in caught]) == ([True, True], [__file__])
+SYNC_LEVELS = {
+    "off": ("delete", "off", "add(db)", True),
+    "off with a log": ("wal", "0", "add(db)", True),
+    "set back": (
+        "delete",
+        "full",
+        "db.executescript(f'pragma synchronous = 0; {INSERT}; pragma synchronous = 2')",
+        True,
+    ),
+    "only read": ("delete", "off", "db.execute('select * from t')", False),
+    "normal": ("wal", "normal", "add(db)", False),
+}
+
+
+@pytest.mark.parametrize(("mode", "level", "text", "fails"), SYNC_LEVELS.values(), ids=SYNC_LEVELS)
+def test_a_commit_that_is_never_synced_fails_unless_it_is_accepted(options, mode, level, text, fails):
+    with closing(failsim.Simulation(CLUSTER, **options(mode, level, text))) as sim:
+        assert ["synchronous = OFF" in each for each in sim.result().reasons] == [True] * fails
+        assert sim.result().passed is (not fails)
+    accepting = CLUSTER | {"accept_warnings": ["risky-setting"]}
+    with closing(failsim.Simulation(accepting, **options(mode, level, text))) as sim:
+        assert sim.result().passed
+
+
+def test_crashes_fails_for_a_missing_journal_even_if_the_test_reads_no_result(options):
+    points = partial(failsim.crashes, CLUSTER, during="1s", **options("off", "full", ""))
+    assert [sim.result().passed for sim in points()] == [False, False]
+    with pytest.raises(failsim.SimulationError, match="has no journal on disk"):
+        list(points())
 
 
 @pytest.mark.parametrize(("mode", "notice"), [("delete", "assumes that a power loss"), ("wal", "")])
@@ -147,7 +173,8 @@ def test_a_real_database_is_restored_after_it_has_lost_commits(program, tmp_path
     before = path.read_bytes(), path.stat().st_mode
     text = f"import sqlite3, time\ndb = sqlite3.connect({str(path)!r})\n"
     text += "db.executescript('pragma synchronous = 1; insert into t values (1)'); time.sleep(1e6)"
-    assert len(list(failsim.crashes(CLUSTER, applications={"App": program(text)}, shared=[folder], during="1s"))) == 3
+    points = failsim.crashes(CLUSTER, applications={"App": program(text)}, shared=[folder], during="1s", recovery=None)
+    assert len(list(points)) == 3
     assert [(each.read_bytes(), each.stat().st_mode) for each in folder.iterdir()] == [before]
 
 
@@ -206,6 +233,12 @@ def test_an_attached_database_is_refused_if_it_is_shared(program, early, tmp_pat
     with closing(failsim.Simulation(CLUSTER, applications=applications)) as sim:
         sim.advance("1s")
         assert not sim.result().tracebacks
+
+
+def test_a_script_cannot_attach_a_database_whose_path_it_has_just_stored(options):
+    script = "insert into t values ('S:/App/other'); attach (select max(n) from t) as other"
+    with pytest.raises(failsim.SimulationError, match="not simulated in a script"):
+        failsim.Simulation(CLUSTER, **options("delete", "full", f"db.executescript({script!r})"))
 
 
 @pytest.mark.parametrize("end", ["db.rollback()", "db.execute('ROLLBACK')", "db.__exit__(KeyError, KeyError(), None)"])

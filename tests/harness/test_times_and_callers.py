@@ -123,11 +123,12 @@ def test_a_write_by_a_library_names_the_users_line(service, call, relation):
 
 @pytest.mark.slow
 @pytest.mark.parametrize(("seconds", "warnings"), [(1, 0), (999, 1)])
-def test_an_open_wait_for_the_threads_own_lock_is_a_warning(service, seconds, warnings):
+def test_an_open_wait_for_the_threads_own_lock_is_inconclusive(service, seconds, warnings):
     text = f"lock = threading.Lock(); lock.acquire(); threading.Timer({seconds}, lock.release).start()\nwith lock: pass"
     sim = failsim.Simulation(CLUSTER, **service(text))
     sim.advance("10s")
-    assert sum("a deadlock unless" in str(each) for each in sim.result().warnings) == warnings
+    assert sum("a deadlock unless" in str(each) for each in sim.result().reasons) == warnings
+    assert sim.result().passed is (None if warnings else True)
 
 
 @pytest.mark.slow

@@ -18,13 +18,18 @@ from tests.support.clusters import ORDERS_KEY as KEY
 from tests.support.runs import run_once
 
 
-def test_an_exception_prevents_a_pass_until_the_application_runs_again():
+def test_an_accepted_exception_prevents_a_pass_until_the_application_runs_again():
     def application(process):
         if process.now == 0:
             raise OSError("disk-full")
         yield process.sleep("1d")
 
-    sim = failsim.Simulation(ORDERS, applications={"Orders": application})
+    plain = failsim.Simulation(ORDERS, applications={"Orders": application})
+    assert str(plain.result().reasons).count("OSError: disk-full") == 1
+    plain.advance("1min")
+    assert str(plain.result().failures).count("OSError: disk-full") == 1
+
+    sim = failsim.Simulation(ORDERS | {"accept_warnings": ["abnormal-exit"]}, applications={"Orders": application})
     own, export = sim.result(), failsim.loads(sim.to_yaml())
     stored = Verdict(jsonl.from_lines(jsonl.to_lines(own.history)))
     for result in (own, stored, run_once(export), failsim.replay(own.replay), sim.result({"quorum": "kept"})):
@@ -140,10 +145,13 @@ MISTYPED = r"Set-ItemProperty HKLM:\SOFTWARE\Contoso\Order Port 81"
     [
         (MISTYPED, {}, ["rejected"]),
         (MISTYPED, {"fails": True}, []),
-        ("Resume-ClusterNode NODE1", {}, []),
+        ("Resume-ClusterNode NODE1", {}, ["rejected"]),
+        (["Suspend-ClusterNode NODE2", "Move-ClusterGroup Orders -Node NODE2"], {}, ["rejected"]),
+        (["Suspend-ClusterNode NODE2", "Move-ClusterGroup Orders -Node NODE2"], {"fails": True}, []),
+        (r"reg query HKLM\SOFTWARE\Missing", {}, ["rejected"]),
     ],
 )
-def test_an_unexpected_rejected_edit_fails(command, options, codes):
+def test_an_unexpected_rejected_command_fails(command, options, codes):
     sim = failsim.Simulation(ORDERS)
     assert sim.do(command, **options).status == 1
     for result in (sim.result(), failsim.run(failsim.loads(sim.to_yaml()))):
@@ -156,3 +164,22 @@ def test_a_rejected_edit_that_a_script_handles_is_no_warning():
     sim = failsim.Simulation(ORDERS)
     sim.script(f"try {{ {MISTYPED} -ErrorAction Stop }} catch {{ 'missing' }}")
     assert sim.result().all_warnings == ()
+
+
+@pytest.mark.parametrize("expect", [None, {"quorum": "kept"}], ids=str)
+@pytest.mark.parametrize("script", ["Resume-ClusterNode NODE1", "Get-ClusterGroup Missing", "throw 'no'"])
+def test_an_error_that_a_script_does_not_handle_fails(script, expect):
+    sim = failsim.Simulation(ORDERS)
+    sim.script(script)
+    assert sim.result(expect).passed is False
+
+
+@pytest.mark.parametrize("expect", [None, {"quorum": "kept"}], ids=str)
+@pytest.mark.parametrize(
+    "command",
+    [r"reg query HKLM\SOFTWARE\Missing", "powershell Get-ClusterGroup Missing", "powershell Resume-ClusterNode NODE1"],
+)
+def test_a_tool_deals_with_the_exit_code_of_its_child(program, command, expect):
+    sim = failsim.Simulation(ORDERS)
+    assert sim.run(program(f"import os\nassert os.system({command!r})"), on="NODE1").status == 0
+    assert sim.result(expect).passed is True

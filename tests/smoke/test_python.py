@@ -26,8 +26,8 @@ class Service:
     The simulation changes Port while the service runs, and then moves the role.
     """
 
-    def __init__(self, reason, *, start="", stop="pass", strict=False):
-        self.reason, self.strict = reason, strict
+    def __init__(self, reason, *, start="", stop="pass"):
+        self.reason = reason
         self.files = {"service.py": SERVICE.format(start=expand(start), stop=stop)}
 
     def run(self):
@@ -36,7 +36,7 @@ class Service:
         sim.do(expand("<edit>"), on="A")
         sim.advance("1s")
         sim.do("Move-ClusterGroup App -Node B")
-        return sim.result().as_strict() if self.strict else sim.result()
+        return sim.result()
 
     def verify(self):
         result = self.run()
@@ -61,6 +61,12 @@ WRONG_PASSES = {
     "an overwrite of an unread change with new data": Service(
         "Lost update", stop="winreg.SetValueEx(key, 'Port', 0, REG_DWORD, 99)"
     ),
+    "a change that the service reads and reverts": Service(
+        "reverted-change",
+        start="port = winreg.QueryValueEx(key, 'Port')[0]",
+        stop="winreg.QueryValueEx(key, 'Port'); winreg.SetValueEx(key, 'Port', 0, REG_DWORD, port)",
+    ),
+    "an exit code during a stop": Service("abnormal-exit", stop="sys.exit(3)"),
     "state outside the checkpoints": Service(
         "found unprotected", stop=r"winreg.SetValue(HKEY_LOCAL_MACHINE, r'SOFTWARE\Agent', winreg.REG_SZ, '1')"
     ),
@@ -73,7 +79,6 @@ WRONG_PASSES = {
             pass
         """,
         stop=r"winreg.SetValue(HKEY_LOCAL_MACHINE, r'SOFTWARE\Own\Log', winreg.REG_SZ, '1')",
-        strict=True,
     ),
     "a pywin32 call with a wrong type": Service(
         "argument 1 must be handle", start="import win32event; win32event.WaitForSingleObject('stop', 0)"
@@ -103,6 +108,13 @@ def test_a_command_inside_on_no_longer_runs_on_the_owner_node():
         sim.do(expand("<edit>"), label="edit")
     result = sim.result()
     assert (result.passed, result.writes["edit"].cause) == (FAIL, "wrong-node")
+
+
+def test_a_refused_move_no_longer_passes():
+    sim = failsim.Simulation(CLUSTER)
+    sim.do("Suspend-ClusterNode B")
+    sim.do("Move-ClusterGroup App -Node B")
+    assert sim.result().passed is FAIL
 
 
 def test_unflushed_text_no_longer_survives_a_crash():
@@ -135,8 +147,8 @@ def test_sqlite_without_a_journal_on_disk_no_longer_passes():
     write_files({"service.py": SERVICE.format(start=start, stop="pass")})
     shared = [failsim.SharedFolder("data", files={})]
     result = failsim.Simulation(CLUSTER, applications={"Svc": failsim.Program("service.py")}, shared=shared).result()
-    assert result.as_strict().passed is FAIL
-    assert "no journal on disk" in str(result.as_strict().reasons)
+    assert result.passed is FAIL
+    assert "no journal on disk" in str(result.reasons)
 
 
 def test_a_state_machine_no_longer_passes_an_application_with_a_finding():

@@ -422,6 +422,7 @@ class Applications:
         """Fail the resource. That prevents a pass until its code runs again."""
         waits = self._waits[name]
         self._session.findings.exits[name, failure + detail] += 1
+        self._session.findings.is_down[name, failure + detail] = lambda: self._waits[name] == waits
         self._session.prevent_pass(
             f"the application of {name} failed:\n{failure}{detail}", lambda: self._waits[name] > waits
         )

@@ -5,13 +5,12 @@ The application then stays suspended, as any process can be between two calls, u
 """
 
 import sys
-import warnings
 import weakref
 from bisect import bisect_left
 from collections import Counter
 from collections.abc import Callable, Iterator, Mapping
 from contextlib import closing, contextmanager, suppress
-from itertools import accumulate, pairwise
+from itertools import accumulate, chain, pairwise
 from random import Random
 from typing import Any, NamedTuple, Unpack
 
@@ -20,7 +19,7 @@ from failsim.cluster.effects import Lapse
 from failsim.driver.execution.scripting.scripts import RunScript
 from failsim.harness.applications import Application
 from failsim.harness.callbacks import Callback, Condition
-from failsim.harness.findings import JOURNAL_MODE
+from failsim.harness.findings import select_deciding
 from failsim.harness.garbage import clean_up
 from failsim.harness.keywords import SimulationKeywords
 from failsim.harness.node_process import describe_outer_caller, find_caller
@@ -30,6 +29,7 @@ from failsim.harness.programs.process import current
 from failsim.harness.programs.program import Program
 from failsim.harness.session import Interrupted, SimulationError
 from failsim.harness.simulation import Simulation
+from failsim.harness.storage.cache import Damage
 from failsim.harness.tracebacks import omit_repeated_tracebacks
 from failsim.history import events
 from failsim.history.notes import ScenarioNotes
@@ -51,6 +51,12 @@ FAULT_NAMES = {KILL: "kill", BEFORE_SAVE: "power-loss", POWER_LOSS: "power-loss"
 
 MIN_FILE_POINTS = 100
 """The points that concern files get a sample of at least this size, however many points the registry has."""
+
+DAMAGED_DATA = {
+    Damage.TORN_APPEND: "a part of an append",
+    Damage.TORN_OVERWRITE: "a part of an overwrite",
+    Damage.ZEROED_APPEND: "the data of an append",
+}
 
 ApplicationsByResource = Mapping[str, Application | Program]
 
@@ -74,7 +80,8 @@ class _Point(NamedTuple):
 
     `change`: the write's verb, and its position among the writes with that verb.
     `alone`: the position, from 1, of the only unsynced file that is lost. Its name could be random.
-    `tears`: the only loss is the second half of each file's last append.
+    `spares`: that file is instead the only one that is kept.
+    `damage`: the only loss is in each file's last write.
     """
 
     write: _Write
@@ -85,14 +92,17 @@ class _Point(NamedTuple):
     loses_unsynced: bool = False
     alone: int = 0
     reverses_uptimes: bool = False
-    tears: bool = False
+    spares: bool = False
+    damage: Damage | None = None
 
     @property
     def name(self) -> str:
         """Users store this. A new kind of change needs a new verb, and a new crash state needs a new ending."""
         state = ""
-        if self.tears:
-            state = ":torn"
+        if self.damage:
+            state = f":{self.damage}"
+        elif self.spares:
+            state = f":unsynced-except-{self.alone}"
         elif self.reverses_uptimes:
             state = ":uptimes"
         elif self.loses_unsynced:
@@ -100,10 +110,26 @@ class _Point(NamedTuple):
         return f"{self.change}:{FAULT_NAMES[self.fault]}{state}"
 
     def describe(self) -> str:
-        lost = "a part of an append" if self.tears else "the data"
+        lost = DAMAGED_DATA[self.damage] if self.damage else "the data"
         loss = f", and {lost} that was not synced is lost" if self.loses_unsynced else ""
-        extent = " in one file" if self.alone else ""
+        files = "all files but one" if self.spares else "one file"
+        extent = f" in {files}" if self.alone else ""
         return f"{self.fault.format(self.write.node)}{loss}{extent}.\nLast write: {self.write}"
+
+    def loses_file(self, position: int) -> bool:
+        """Whether the unsynced file at this position loses data."""
+        return self.loses_unsynced and (not self.alone or (position == self.alone) != self.spares)
+
+
+class _First(NamedTuple):
+    """A point for the first crash of a run, and its heading."""
+
+    point: _Point
+    title: str
+
+
+_Numbered = tuple[int, int, _Point]
+"""A point after its number and the total."""
 
 
 class _Points:
@@ -116,7 +142,8 @@ class _Points:
         self.registry: list[_Point] = []
         self.files: list[_Point] = []
         self.extra: list[_Point] = []
-        self.torn: list[_Point] = []
+        self.damaged: dict[Damage, list[_Point]] = {damage: [] for damage in Damage}
+        self.sparing: list[_Point] = []
         self.verbs: Counter[str] = Counter()
 
     def add_reversed_uptimes(self) -> None:
@@ -125,13 +152,14 @@ class _Points:
         last = {(point.write.resource, point.write.line): point for point in kept}
         self.extra += [point._replace(reverses_uptimes=True) for point in last.values()]
 
-    def select(self, sample: int | None, only: int | str | None, seed: int) -> Iterator[tuple[int, int, _Point]]:
-        """Return the points to try, each after its number and the total."""
-        points = self.registry + self.files + self.extra + self.torn
+    def select(self, sample: int | None, only: int | str | None, seed: int) -> Iterator[_Numbered]:
+        """Return the points to try."""
+        kinds = [self.registry, self.files, self.extra, *self.damaged.values(), self.sparing]
+        points = list(chain(*kinds))
         ends = list(accumulate(point.alone or 1 for point in points))
         total = max(ends, default=0)
 
-        def find(number: int) -> tuple[int, int, _Point]:
+        def find(number: int) -> _Numbered:
             index = bisect_left(ends, number)
             return number, total, points[index]._replace(alone=points[index].alone - (ends[index] - number))
 
@@ -140,8 +168,8 @@ class _Points:
                 if found[2].name == only:
                     return iter([found])
             raise SimulationError(f"no crash point has the name {only!r}; remove 'only' to try them all")
-        kinds = len(self.registry), len(self.registry + self.files), total - len(self.torn), total
-        return map(find, _select_points(kinds, sample, only, seed))
+        sizes = (sum(point.alone or 1 for point in kind) for kind in kinds)
+        return map(find, _select_points(tuple(accumulate(sizes)), sample, only, seed))
 
 
 class CrashSimulation(Simulation):
@@ -149,7 +177,6 @@ class CrashSimulation(Simulation):
 
     crash_point = ""
     cancel_notice: Callback  # for pytest, if its report names the point
-    _inherited: ScenarioNotes = ()  # the findings without a crash, which may come after the last write
     _judged_at: tuple[int, int] | None = None
 
     def __init__(self, point: _Point | None, cluster: ScenarioOrPath, **options: Any) -> None:
@@ -167,7 +194,7 @@ class CrashSimulation(Simulation):
         self._changes = 0
         self._is_counting = True
         self._may_continue = bool(
-            point and point.fault == BEFORE_SAVE and not (point.is_file or point.alone or point.tears)
+            point and point.fault == BEFORE_SAVE and not (point.is_file or point.alone or point.damage)
         )
         self._points = _Points()
         self._writes: list[_Write] = []
@@ -187,23 +214,20 @@ class CrashSimulation(Simulation):
 
     def result(self, expect: Mapping[str, Any] | None = None) -> Run:
         result = super().result(expect)
-        own = {(note.code, note.key) for note in result.application_warnings}
-        result.application_warnings += tuple(note for note in self._inherited if (note.code, note.key) not in own)
         self._reported.update(self._session.list_problems(), _list_findings(result))
         self._judged_at = self.now, self._world.recorder.last
         return result
 
-    def _report_unseen(self, warned: set[str], stacklevel: int) -> None:
-        """Raise the errors, and warn of the findings, that the test has not received from `result`."""
-        for problem in self._session.list_problems():
-            if problem not in self._reported:
-                raise SimulationError(f"{problem}\nIf the test expects this, check sim.result() inside the loop.")
+    def _report_unseen(self) -> None:
+        """Raise the first error or finding that the test has not received from `result`."""
+        seen = set(self._reported)
+        found = list(self._session.list_problems())
         if self._judged_at != (self.now, self._world.recorder.last):
-            known = self._reported | warned
-            for text in _list_findings(self.result()):
-                if text not in known:
-                    warned.add(text)
-                    warnings.warn(f"{text}\n{self.crash_point}", stacklevel=stacklevel)
+            found += _list_findings(self.result())
+        for problem in found:
+            if problem not in seen:
+                self._reported &= seen  # the notice need not repeat it
+                raise SimulationError(f"{problem}\nIf the test expects this, check sim.result() inside the loop.")
 
     def _enable_applications(self) -> None:
         super()._enable_applications()
@@ -239,8 +263,11 @@ class CrashSimulation(Simulation):
             (self._points.extra if cache.has_only_commits else kind).extend(losses)
         if (files := len(unsynced := self._list_unsynced(write.node))) > 1:
             self._points.extra += [point._replace(alone=files) for point in losses]
-        if any(map(cache.can_tear, unsynced)):
-            self._points.torn += [point._replace(tears=True) for point in losses]
+        if files > 2:
+            self._points.sparing += [point._replace(alone=files, spares=True) for point in losses]
+        for damage, damaged in self._points.damaged.items():
+            if any(cache.can_damage(path, damage) for path in unsynced):
+                damaged += [point._replace(damage=damage) for point in losses]
 
     def _list_unsynced(self, node: str) -> dict[str, bytes]:
         return self._session.storage.cache.list_unsynced([(node, self._session.boots[node])])
@@ -316,25 +343,16 @@ class CrashSimulation(Simulation):
         node = point.write.node
         boots = [(node, self._session.boots[node])]
         self.fault("crash", node=node)
-        if point.tears:
-            storage.cache.tear(boots)
+        if point.damage:
+            storage.cache.damage(boots, point.damage)
         lines = []
         for position, (path, synced) in enumerate(storage.cache.list_unsynced(boots).items(), 1):
-            if not point.loses_unsynced or point.alone not in (0, position):
+            if not point.loses_file(position):
                 storage.cache.forget(path)
             elif line := storage.describe_loss(path, synced):
                 lines.append(line)
         self._describe(*lines)
         storage.lose_unsynced(boots)
-
-    def _capture_state(self, point: _Point) -> object:
-        """Return the state that the point's crash has left for the next process."""
-        session = self._session
-        node = point.write.node
-        nodes = tuple((self.node(each).running, session.registry(each)) for each in self.nodes)
-        images = tuple(image.tree for image in session.monitor.newest.values())
-        unsynced = tuple(map(hash, self._list_unsynced(node).values()))
-        return point.write.resource, nodes, images, unsynced, session.storage.fingerprint()
 
     def _restart(self, first: _Point, second: _Point | None, within: Time, time: Time) -> None:
         """Run the recovery from the first crash, up to the second."""
@@ -379,7 +397,8 @@ class CrashSimulation(Simulation):
 
 
 def _list_findings(result: Run) -> list[str]:
-    return [each.text for each in result.overwrites] + [each.text for each in result.application_warnings]
+    findings = select_deciding(result.application_warnings)
+    return [each.text for each in result.overwrites] + [each.message for each in findings]
 
 
 def crashes(
@@ -390,14 +409,14 @@ def crashes(
     within: Time = "5min",
     sample: int | None = None,
     only: int | str | tuple[int | str, int | str] | None = None,
-    recovery: Time | None = None,
+    recovery: Time | None = "5s",
     **options: Unpack[SimulationKeywords],
 ) -> Iterator[CrashSimulation]:
     """Yield a simulation for each crash point, once the role is back or has had the time `within` to return.
 
     `during` is a time, or a function that drives a simulation. `sample` tries that many random points, and `only` the
-    point with that name or number. With the time `recovery`, each write of a restart gets a second crash, until that
-    long after the role is back. Other keywords, such as `seed`, are those of `Simulation`.
+    point with that name or number. Each write of a restart then gets a second crash, until the time `recovery` after
+    the role is back; None omits those. Other keywords, such as `seed`, are those of `Simulation`.
 
     Details:
     - Each registry change by an application or its child process has three crash points: the process is killed, the
@@ -405,15 +424,16 @@ def crashes(
       is saved. The application is suspended until that save, for at most a minute.
     - Each change to a shared file has the same points: a new file, folder or link, a truncation, a write that leaves
       Python's buffers, a rename, a removal or a SQLite commit. While any data is unsynced, each power loss is tried
-      with it, without it, and without that of each single file.
+      with it, without it, without that of each single file, and with only that of each single file.
     - While a file's last change is an unsynced append, each power loss is also tried with only the first half of that
-      append. A first write of up to 512 bytes is not torn, unless the file was opened to append.
+      append, and with zeros in its place. A first write of up to 512 bytes is spared, unless the file was opened to
+      append. An overwrite is torn at the middle one of the 512-byte boundaries that it crosses.
     - A name such as `renamed-2:power-loss` has the kind of write, its position among those of that kind, and the fault.
       It selects the same point in later releases, while the program makes the same writes.
     - If a program reads `monotonic`, each line that writes gets one more power loss, with the nodes' uptimes in reverse
       order.
-    - `sim.result()` also has the findings of the run without a crash. If the loop does not read it, errors that prevent
-      a pass are raised, and findings are Python warnings.
+    - `sim.result()` also has the findings of the run without a crash. If the loop does not read it, an application's
+      errors and findings are raised.
     - A `during` function ends at the crash, although a command that it has started continues. Let a few seconds pass
       after an operator's edit, or a power loss may also lose that edit, which fails the result.
     - If the role is not back in time, failsim boots the nodes that are down, and then starts the role if it is stopped.
@@ -425,9 +445,8 @@ def crashes(
       if its writes differ between runs. To reset stand-ins before each run, pass a function that returns the
       `applications`.
     - If only the points in files exceed that limit, failsim tries a sample of at least 100 of them, and says so.
-    - `recovery="5s"` adds a second crash at each write of the restart, until 5 s after the role is back. It skips a
-      crash that leaves the same files and registry at the same time as another. `sample` and the limit apply to each
-      restart, and `only` takes a pair of names or numbers.
+    - The second crashes come after all single ones. `sample` and the limit of 1,000 apply to them separately, and
+      `only` takes a pair of names or numbers.
     - One command, such as `reg import`, is never split. `to_yaml()` does not record that a child process was suspended.
     """
     only_first, only_second = only if isinstance(only, tuple) and len(only) == 2 else (only, None)
@@ -464,54 +483,45 @@ def crashes(
             "extend 'during', or list the program's folders in 'shared'"
         )
     seed = options.get("seed") or 0
-    selected = points.select(sample, only_first, seed)
-    # No point can show this damage, and a test that asks only for `passed` would not see the finding.
-    warned = {note.text for note in findings if note.key == JOURNAL_MODE}
-    for text in warned:
-        warnings.warn(text, stacklevel=2)
-    tried: set[object] = set()
+    firsts = [
+        _First(point, f"Crash point {number} of {total}")
+        for number, total, point in points.select(sample, only_first, seed)
+    ]
 
     @contextmanager
-    def crash(point: _Point, title: str, name: object) -> Iterator[CrashSimulation]:
-        with _reporting(create(point)) as sim:
+    def crash(first: _First, name: object) -> Iterator[CrashSimulation]:
+        with _reporting(create(first.point)) as sim:
             sim._describe(f"To repeat only this point, pass only={name!r} to failsim.crashes().")
             sim._drive(during, writes)
-            sim._inherited = findings
-            sim._crash(point, title)
+            sim._session.findings.inherited = findings
+            sim._crash(first.point, first.title)
             yield sim
 
-    def is_new(*state: object) -> bool:
-        was_tried = state in tried
-        tried.add(state)
-        return not was_tried
+    def list_second_points(first: _First, time: Time) -> _Points:
+        with crash(first, first.point.name) as sim:
+            sim._restart(first.point, None, within, time)
+        return sim._points
 
-    def crash_recovery(first: _Point, title: str, time: Time) -> Iterator[CrashSimulation]:
-        # The write's time is part of a state, because stand-ins may have recorded more work by then.
-        circumstances = first.write.at, first.reverses_uptimes
-        with crash(first, title, first.name) as sim:
-            if not is_new("first", circumstances, sim._capture_state(first)):
-                return
-            sim._restart(first, None, within, time)
-        for second_number, total, second in sim._points.select(sample, only_second, seed):
-            with crash(first, title, (first.name, second.name)) as sim:
-                sim._restart(first, second, within, time)
-                sim._crash(second, f"Second crash, during the recovery ({second_number} of {total})")
-                if is_new("second", circumstances, second.write.at, sim._capture_state(second)):
-                    sim._recover(second.write, within)
-                    sim._recover(first.write, within)
-                    yield sim
-                    sim._report_unseen(warned, stacklevel=4)
+    def crash_recoveries(time: Time) -> Iterator[CrashSimulation]:
+        restarts = [list_second_points(first, time) for first in firsts]
+        for index, (number, total, second) in _select_second_points(restarts, sample, only_second, seed):
+            first = firsts[index]
+            with crash(first, (first.point.name, second.name)) as sim:
+                sim._restart(first.point, second, within, time)
+                sim._crash(second, f"Second crash, during the recovery ({number} of {total})")
+                sim._recover(second.write, within)
+                sim._recover(first.point.write, within)
+                yield sim
+                sim._report_unseen()
 
     def try_points() -> Iterator[CrashSimulation]:
-        for number, total, point in selected:
-            title = f"Crash point {number} of {total}"
-            if only_second is None:
-                with crash(point, title, point.name) as sim:
-                    sim._recover(point.write, within)
-                    yield sim
-                    sim._report_unseen(warned, stacklevel=3)
-            if recovery is not None and (only_second is not None or not only):
-                yield from crash_recovery(point, title, recovery)
+        for first in firsts if only_second is None else ():
+            with crash(first, first.point.name) as sim:
+                sim._recover(first.point.write, within)
+                yield sim
+                sim._report_unseen()
+        if recovery is not None and (only_second is not None or not only):
+            yield from crash_recoveries(recovery)
 
     return try_points()
 
@@ -550,6 +560,21 @@ def _select_points(kinds: tuple[int, ...], sample: int | None, only: int | None,
             f"points in files. To try them all, shorten 'during', or pass sample={total}."
         )
     return numbers
+
+
+def _select_second_points(
+    restarts: list[_Points], sample: int | None, only: int | str | None, seed: int
+) -> list[tuple[int, _Numbered]]:
+    """Return the second crashes to try, each after the index of its restart. All restarts share one limit."""
+    limit = sample or MAX_POINTS
+    pairs = [(index, each) for index, points in enumerate(restarts) for each in points.select(limit, only, seed)]
+    totals = {index: total for index, (_, total, _) in pairs}
+    if not (sample or only) and (total := sum(totals.values())) > limit:
+        announce(
+            f"failsim.crashes() tries a sample of {limit} of the {total} second crashes. "
+            f"To try them all, shorten 'during', or pass sample={total}."
+        )
+    return [pairs[index] for index in sorted(Random(seed).sample(range(len(pairs)), min(limit, len(pairs))))]
 
 
 @contextmanager

@@ -6,7 +6,6 @@ Invariant: the rules of `ClusterMachine` lose no edit. They edit only on the own
 """
 
 import sys
-import warnings
 from collections.abc import Callable, Iterable, Iterator, Mapping, Sequence
 from os import PathLike
 from traceback import walk_stack
@@ -20,13 +19,14 @@ from hypothesis.stateful import RuleBasedStateMachine, invariant, precondition, 
 from failsim import winreg
 from failsim.api import ScenarioOrPath
 from failsim.harness.applications import Application
+from failsim.harness.findings import select_deciding
 from failsim.harness.programs.created_files import release_files, remove_created_files, remove_temporary_folders
 from failsim.harness.programs.program import Program
 from failsim.harness.session import SimulationError
 from failsim.harness.simulation import Simulation
 from failsim.harness.storage.folders import SharedFolder
 from failsim.history.fates import LOSSES
-from failsim.history.notes import INEFFECTIVE_FAULT, RISKY_SETTING, UNCHECKED_OUTAGE
+from failsim.history.notes import INEFFECTIVE_FAULT, REJECTED_COMMAND, UNCHECKED_OUTAGE
 from failsim.judge.fates.application_writes import is_unavoidable_loss
 from failsim.results import Run
 from failsim.syntax.quoting import quote_powershell
@@ -35,6 +35,9 @@ from failsim.syntax.yaml_document import did_you_mean
 
 MAX_SAVE_TIME = 60_000_000
 """An edit waits at most this many microseconds for its save."""
+
+ACCEPTED_WARNINGS = (UNCHECKED_OUTAGE, INEFFECTIVE_FAULT, REJECTED_COMMAND)
+"""Rules run in a random order, so a role can stay down, a fault can change nothing, and a command can be rejected."""
 
 
 def _one_of(list_names: Callable[[Any], Iterable[str]]) -> st.SearchStrategy[str]:
@@ -69,6 +72,7 @@ class ClusterMachine(RuleBasedStateMachine):
     - `kill` kills an application's process, `crash` crashes a node, and `partition` isolates one. Each then waits for
       `settling_time`.
     - `recover` heals the network, boots and resumes the nodes, and starts the roles. `wait` lets up to a minute pass.
+    - The simulation accepts `unchecked-outage`, `ineffective-fault` and `rejected`, because the rules run in any order.
     - Each example takes one of `seeds`; a failure prints it, unless it is the first. An edit adds 1000 to a number, or
       `x` to a string. Override `new_value(self, name, old)` for other data. Leave values that an application only
       writes, such as a heartbeat, out of `editable`.
@@ -107,7 +111,7 @@ class ClusterMachine(RuleBasedStateMachine):
             if seed != self.seeds[0]:
                 note(f"{type(self).__name__}.seeds = [{seed}]")
         self.sim = Simulation(self.cluster, seed, applications=self.applications, shared=self.shared)
-        self.sim._accept_warnings(UNCHECKED_OUTAGE, INEFFECTIVE_FAULT)  # its faults are random
+        self.sim._accept_warnings(*ACCEPTED_WARNINGS)
         if self._is_example:
             cleanup(self.__close)  # after `teardown`, which subclasses override
         self._is_partitioned = False
@@ -272,11 +276,8 @@ def _describe_problems(result: Run, *, with_fix: bool) -> Iterator[str]:
                 fix, commands = lost.advised.format_simplest(judged.fate)
                 lines += fix, *(f"  {command}" for command in commands)
             yield "\n".join(lines)
-    for each in result.application_warnings:
-        if each.code == RISKY_SETTING:  # the test's own choice, such as freezegun
-            warnings.warn(each.message, stacklevel=1)
-        else:
-            yield f"{each.message}\nIf that is intended, add 'accept_warnings: [{each.code}]' beside 'cluster:'."
+    for each in select_deciding(result.application_warnings):
+        yield f"{each.message}\nIf that is intended, add 'accept_warnings: [{each.code}]' beside 'cluster:'."
     yield from result.monitor.end.problems if result.monitor.end else ()
     result.unapplied_choice = None  # a later rule may still reach it
     yield from result.undecided

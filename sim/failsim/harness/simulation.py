@@ -26,6 +26,7 @@ from failsim.explore.runs.pinned_scenario import build_choices_section
 from failsim.explore.runs.rerun import RunResult
 from failsim.harness.applications import Application, Applications, close_abandoned
 from failsim.harness.documents import get_folder, read_document
+from failsim.harness.findings import select_deciding
 from failsim.harness.keywords import CommandKeywords, FaultKeywords, FaultName, NodeOrOwner, ScriptKeywords
 from failsim.harness.node_process import NodeProcess
 from failsim.harness.observers import report_use
@@ -39,10 +40,11 @@ from failsim.harness.storage.folders import SharedFolder, Storage
 from failsim.harness.views import CommandResult, Node, RegistryView, Role
 from failsim.history import events
 from failsim.history.expect import Expect, Invariant
-from failsim.history.notes import AMBIGUOUS_INPUT, IGNORED_SETTING, accept_warning
+from failsim.history.notes import AMBIGUOUS_INPUT, IGNORED_SETTING, ScenarioNotes, accept_warning
 from failsim.history.service_state import ServiceState
 from failsim.json_types import JsonObject
 from failsim.judge.result import Standard
+from failsim.judge.verdict import Verdict
 from failsim.registry import EMPTY, physical
 from failsim.results import Run
 from failsim.routes.runs import add_reruns, run_once
@@ -106,10 +108,9 @@ class Simulation:
       It records an application's writes, failures and stop times, and lists its resource under `applications:`. A
       recording cannot react to another timing, so `check` is inconclusive, as is a seeded run that changes a timing,
       and fixes are not tested.
-    - Exports and replays do not repeat the warnings about an application, and a replay token omits `accept_warnings`.
-    - An application that writes outside the checkpoints gets the warning `unprotected-state`. If another owner lacks
-      the value, `result()` also fails. Write-only diagnostics are exempt: `Pid`, and keys named `Diagnostics`, `Debug`,
-      `Trace` or `Log`.
+    - Exports and replays fail with an application's findings, as `problems:`. A replay token omits `accept_warnings`.
+    - An application that writes outside the checkpoints fails with the finding `unprotected-state`. Write-only
+      diagnostics are exempt: `Pid`, and keys named `Diagnostics`, `Debug`, `Trace` or `Log`.
     """
 
     def __init__(
@@ -218,7 +219,7 @@ class Simulation:
         wait: bool = True,
         **step: Unpack[CommandKeywords],
     ) -> CommandResult:
-        """Run a command, or a list of commands, to its end. A command that fails raises nothing: test `status`.
+        """Run a command, or a list of commands, to its end. If it fails without `fails=True`, so does `result`.
 
         `on` is the node that runs it, and `label` names its writes. With `wait=False` it only starts, so that a fault
         can interrupt it. Other keywords are those of a scenario's `do:` step.
@@ -429,9 +430,8 @@ class Simulation:
 
         By default, it fails if a change is lost or would be at a failover, or if an application overwrites it without
         having read it. It accepts a change that awaits its save, and an application's unsaved write before a crash.
-        Whatever is expected, it fails for such a loss, for a role that stays down although nothing is under way, after
-        a refused call or an uncaught `assert`, and while an error keeps an application down. The other findings about
-        applications are in `warnings`.
+        Whatever is expected, it fails for such a loss, for a role that stays down although nothing is under way, for a
+        rejected step, and for an application's errors and findings, except those in the cluster's `accept_warnings`.
         """
         self._session.check_thread()
         world = self._world
@@ -457,14 +457,23 @@ class Simulation:
         finished = RunResult(history=history, monitor=monitor, taken=taken)
         adviser = Adviser(scenario, taken, policy, None)
         uncertainty = judge_run(finished, Job(scenario))
-        result = Run(history, lambda: run_once(scenario).replay, "", None, adviser, monitor, uncertainty)
+
+        def make_token() -> str:
+            return run_once(replace(scenario, problems=_add_findings(problems, findings))).replay
+
+        result = Run(history, make_token, "", None, adviser, monitor, uncertainty)
         result.standard = Standard.FINDINGS
         result.unapplied_choice = world.choices.departure(self._session.scenario.choices)
         add_reruns(result, Job(scenario), finished, PinnedSource(taken))
-        result.add_findings(application_warnings=self._session.findings.list_warnings(result))
+        findings = self._session.findings.list_warnings(result)
+        result.add_findings(application_warnings=findings)
         if monitor.facts.has_open_timing:
             result.find_chances = lambda: run_once(scenario).chances
         return result
+
+    def _list_findings(self) -> ScenarioNotes:
+        monitor = self._session.monitor.copy()
+        return self._session.findings.list_warnings(Verdict(self._session.build_history(monitor), monitor=monitor))
 
     def _load_expectations(self, expect: Mapping[str, Any]) -> Expect:
         with as_simulation_error():
@@ -485,7 +494,7 @@ class Simulation:
             document["cluster"] = document["cluster"] | {"policy": str(self._policy)}
         if self._world.settings.applications:
             document["applications"] = list(self._world.settings.applications)
-        if problems := self._session.list_problems():
+        if problems := _add_findings(self._session.list_problems(), self._list_findings()):
             document["problems"] = list(problems)
         document |= {"recorded": True, "steps": self._session.steps, "until": format_time(self._world.now)}
         document |= build_choices_section(self._session.scenario.choices | self._world.choices.taken)
@@ -494,3 +503,8 @@ class Simulation:
         if any(role.time_limits for role in self._load_expectations(expect).roles.values()):
             document.setdefault("limits", "objective")
         return yaml_writer.write(document | {"expect": normalize(to_yaml_node(to_plain(expect)), EXPECT).data()})
+
+
+def _add_findings(problems: tuple[str, ...], findings: ScenarioNotes) -> tuple[str, ...]:
+    """A recording has no code in which to find them again, and must not pass without them."""
+    return *problems, *(note.message for note in select_deciding(findings))

@@ -53,8 +53,9 @@ WARNING_CODES = {
     **dict.fromkeys((UNMEASURED_DURATION, RESYNCHRONIZING, IGNORED_STATE, INEFFECTIVE_FAULT), Weight.DOUBT),
     **dict.fromkeys(("likely-typo", "not-reached", "unverified-copy"), Weight.DOUBT),
     **dict.fromkeys((AMBIGUOUS_INPUT, IGNORED_SETTING, RISKY_SETTING, FEW_OUTAGES, "type-change"), Weight.NOTE),
-    **dict.fromkeys((ABNORMAL_EXIT, FAILED_ASSERT, UNPROTECTED_STATE, REVERTED_CHANGE), Weight.NOTE),
-    **dict.fromkeys((UNSHARED_FILE, LEAKED_STATE, MISSING_DEPENDENCY), Weight.NOTE),
+    **dict.fromkeys((ABNORMAL_EXIT, FAILED_ASSERT, UNPROTECTED_STATE, REVERTED_CHANGE), Weight.FAILURE),
+    **dict.fromkeys((UNSHARED_FILE, MISSING_DEPENDENCY), Weight.FAILURE),
+    LEAKED_STATE: Weight.DOUBT,
 }
 """The usual weight of each kind of warning. Those in quotes are rule ids that `runbook` also reports."""
 

@@ -21,6 +21,7 @@ from failsim.harness.programs.process import ProgramProcess, current
 from failsim.harness.programs.real_effects import note_call
 from failsim.harness.storage.file_times import START_NS
 from failsim.history.notes import RISKY_SETTING
+from failsim.syntax.note_wording import Weight
 
 _READS_CLOCK = "reads the real clock"
 
@@ -28,7 +29,7 @@ _READS_CLOCK = "reads the real clock"
 def warn_if_frozen(process: ProgramProcess) -> None:
     if is_frozen(time.monotonic):
         message = f"freezegun controls the clocks of {process.name}, so they ignore simulated time; remove freeze_time"
-        process.findings.add(RISKY_SETTING, "freezegun", message)
+        process.findings.add(RISKY_SETTING, "freezegun", message, Weight.DOUBT)
 
 
 def _sleep(process: ProgramProcess, seconds: float) -> None:

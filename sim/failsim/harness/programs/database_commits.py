@@ -4,10 +4,10 @@ A commit is durable once SQLite syncs it (sqlite.org/pragma.html#pragma_synchron
 commit, and OFF syncs nothing. NORMAL syncs a write-ahead log only at a checkpoint, which closing the last connection
 also runs (sqlite.org/wal.html). A sync covers the earlier commits of all connections.
 
-Assumed:  a power loss returns a database to its last synced state. With OFF, a real one can also corrupt it.
+Assumed:  a power loss returns a database to its last synced state.
           A connection that is dropped without `close` syncs nothing, because it may be collected much later.
           In DELETE mode, a power loss keeps the journal's removal, which commits. Only EXTRA promises to sync that.
-Limits:   no crash is inside a commit. That is sound only with a journal on disk, so other modes get a warning.
+Limits:   no crash is inside a commit. That is sound only with a synced journal on disk, so other settings fail.
 
 The `failsim_` attributes of a connection are defined by `databases._Connection`.
 """
@@ -19,7 +19,6 @@ from contextlib import contextmanager, suppress
 from sqlite3 import Cursor
 from typing import Any
 
-from failsim.harness.findings import JOURNAL_MODE
 from failsim.harness.node_process import find_caller
 from failsim.harness.programs.file_calls import date_change, get_writer, report_change
 from failsim.harness.programs.process import ProgramProcess, current, outside
@@ -36,6 +35,7 @@ from failsim.harness.storage.real_files import (
     recover_database,
 )
 from failsim.history.notes import RISKY_SETTING
+from failsim.syntax.note_wording import Weight
 
 SYNC_OFF = 0
 SYNC_FULL = 2
@@ -108,8 +108,14 @@ def report_point(process: ProgramProcess, connection: Any, *, is_extra: bool = F
             f"{find_caller()}: {name} has no journal on disk (journal_mode = {mode}), so a crash during a commit can "
             "corrupt it. failsim does not simulate that damage. Remove that setting, or use journal_mode = WAL."
         )
-        findings.add(RISKY_SETTING, JOURNAL_MODE, message)
-    elif mode == "DELETE" and SYNC_OFF < connection.failsim_synchronous <= SYNC_FULL:
+        findings.add(RISKY_SETTING, "journal_mode", message, Weight.FAILURE)
+    if process.resource and connection.failsim_synchronous == SYNC_OFF:
+        message = (
+            f"{find_caller()}: {name} is not synced (synchronous = OFF), so a power loss can corrupt it. "
+            "failsim does not simulate that damage. Remove that setting, or use synchronous = FULL."
+        )
+        findings.add(RISKY_SETTING, "synchronous", message, Weight.FAILURE)
+    elif mode == "DELETE" and connection.failsim_synchronous <= SYNC_FULL:
         findings.assumption = (
             f"a power loss never undoes the last commit to {name}. SQLite promises that with journal_mode = WAL and "
             "synchronous = FULL, but not with the default journal_mode = DELETE."

@@ -42,6 +42,7 @@ from failsim.harness.programs.process import ProgramProcess, current, outside
 from failsim.harness.programs.protected_files import is_protected, refuse_change
 from failsim.harness.programs.sql_text import (
     CHANGES_SCHEMA,
+    HAS_QUERY,
     OPENS_FILE,
     QUOTED,
     QUOTED_OR_COMMENT,
@@ -58,6 +59,9 @@ def _follow_other_files(process: ProgramProcess, connection: Any, text: str, *pa
     """ATTACH and VACUUM INTO open a database without an audit event. Its name can be any expression."""
     statements = STATEMENT.findall(QUOTED_OR_COMMENT.sub(lambda found: found[1] or " ", text))
     for match in filter(None, map(OPENS_FILE.match, statements)):
+        # The earlier statements of a script have yet to run, and could change the table that has the name.
+        if match.string != statements[0] and HAS_QUERY.search(QUOTED_OR_COMMENT.sub(" ", match["name"])):
+            process.refuse(f"{find_caller()}: this ATTACH or VACUUM INTO is not simulated in a script; use execute()")
         unused = ", ?" * match.string.count("?", match.end())  # the schema's name can be a parameter too
         try:
             name = RealCursor(connection).execute(f"select {match['name']}{unused}", *parameters).fetchall()[0][0]

@@ -16,7 +16,7 @@ import weakref
 from collections.abc import Callable, Iterator
 from contextlib import contextmanager, suppress
 from functools import partial
-from os import fstat, stat
+from os import fstat, lseek, stat
 from pathlib import Path
 from stat import S_ISREG
 from typing import Any, NamedTuple
@@ -29,6 +29,7 @@ from failsim.harness.programs.open_files import (
     CrlfText,
     OpenFile,
     OpenFiles,
+    check_device,
     check_open,
     check_sync,
     find_refusal,
@@ -38,9 +39,9 @@ from failsim.harness.programs.open_files import (
     make_error,
     needs_crlf,
 )
-from failsim.harness.programs.patches import replace
+from failsim.harness.programs.patches import replace, select_existing
 from failsim.harness.programs.process import ProgramProcess, current, outside
-from failsim.harness.storage.cache import Writer
+from failsim.harness.storage.cache import Tear, Writer
 from failsim.harness.storage.folders import Mount, is_online_on
 from failsim.harness.storage.real_files import unobserved
 from failsim.history.notes import MISSING_DEPENDENCY
@@ -76,6 +77,8 @@ def locate(process: ProgramProcess, name: Any, *, creates: bool = False) -> Plac
     path, mount = outside(storage.locate, text)
     if mount and not can_use(process, mount):
         raise make_error(3, text)
+    if mount:
+        check_device(process, text)
     if creates and not mount and path is not text and storage.is_temporary(path):  # an unlisted folder is assumed
         outside(os.makedirs, os.path.dirname(path), exist_ok=True)
     return Place(name, name) if path is text else Place(text, path, mount)
@@ -494,15 +497,30 @@ def _use(file: OpenFile, descriptor: int, verb: str, function: Callable[..., Any
     result = function(*arguments)
     date_change(process, descriptor)
 
-    is_append = file.mount and verb == "wrote to" and length > 1 and fstat(descriptor).st_size == size + length
-    # One sector is written atomically (Microsoft, "WriteFile"), but sooner or later, a log's record spans two.
-    if is_append and (size or length > _SECTOR or outside(local_files.is_log, process.session, file.path)):
-        cache.set_torn_size(file.path, size + length // 2)
+    if file.mount and verb == "wrote to" and length > 1:
+        _note_tear(process, file, descriptor, length, size)
     if file.writes_through:
         _sync(process, file)
     if file.mount:
         report_change(process, verb, file.name)
     return result
+
+
+def _note_tear(process: ProgramProcess, file: OpenFile, descriptor: int, length: int, old_size: int) -> None:
+    """Record where a power loss can cut the write that has just been made.
+
+    One sector is written atomically (Microsoft, "WriteFile"), but sooner or later, a log's record spans two.
+    """
+    if fstat(descriptor).st_size == old_size + length:
+        if old_size or length > _SECTOR or outside(local_files.is_log, process.session, file.path):
+            process.storage.cache.set_tear(file.path, Tear(old_size + length // 2, old_size + length, old_size))
+        return
+    end = lseek(descriptor, 0, os.SEEK_CUR)
+    boundaries = range(((end - length) // _SECTOR + 1) * _SECTOR, end, _SECTOR)
+    if boundaries:
+        process.storage.cache.set_tear(
+            file.path, Tear(boundaries[len(boundaries) // 2], end, old_size, is_append=False)
+        )
 
 
 def _sync(process: ProgramProcess, file: OpenFile) -> None:
@@ -516,9 +534,8 @@ def _sync(process: ProgramProcess, file: OpenFile) -> None:
 
 def _replace_all(module: Any, simulated: Callable[..., Any], *names: str) -> None:
     """Replace those of the functions that this system has. `simulated` gets the original first."""
-    for name in names:
-        if hasattr(module, name):
-            replace_everywhere(module, name, partial(simulated, getattr(module, name)))
+    for name in select_existing(module, *names):
+        replace_everywhere(module, name, partial(simulated, getattr(module, name)))
 
 
 def _copy_file(_: Any, process: ProgramProcess, source: str, target: str, *_flags: object) -> None:
@@ -559,12 +576,13 @@ if sys.platform == "win32":
     _replace_all(sys.modules["nt"], _redirect, *(f"_path_{test}" for test in ("exists", "lexists", "isdir", "isfile")))
     _replace_all(sys.modules["nt"], _measure_disk, "_getdiskusage")
     _replace_all(sys.modules["_winapi"], _copy_file, "CopyFile2")
-for _name in ("_USE_CP_SENDFILE", "_USE_CP_COPY_FILE_RANGE", "_HAS_FCOPYFILE", "_use_fd_functions"):
-    if hasattr(shutil, _name):
-        replace(shutil, _name, False)
-for _name in ("_ficlone", "_fcopyfile", "_copy_file_range", "_sendfile"):  # for `Path.copy`
-    if hasattr(sys.modules.get("pathlib._os"), _name):
-        replace(sys.modules["pathlib._os"], _name, None)
+for _name in select_existing(
+    shutil, "_USE_CP_SENDFILE", "_USE_CP_COPY_FILE_RANGE", "_HAS_FCOPYFILE", "_use_fd_functions"
+):
+    replace(shutil, _name, False)
+_copying = sys.modules.get("pathlib._os")  # for `Path.copy`
+for _name in select_existing(_copying, "_ficlone", "_fcopyfile", "_copy_file_range", "_sendfile"):
+    replace(_copying, _name, None)
 _delete = vars(tempfile)["_TemporaryFileCloser"].cleanup  # it keeps the real `os.unlink` as its last default
 replace(_delete, "__defaults__", (*_delete.__defaults__[:-1], lambda path: os.unlink(path)))  # noqa: PLW0108
 replace(shutil, "_rmtree_impl", vars(shutil)["_rmtree_unsafe"])

@@ -12,7 +12,9 @@ import socket
 import sys
 from concurrent import interpreters
 from concurrent.futures.interpreter import InterpreterPoolExecutor
-from functools import cache
+from contextlib import suppress
+from functools import cache, partial
+from importlib import import_module
 from multiprocessing.process import BaseProcess
 from typing import Any, NoReturn
 
@@ -43,6 +45,10 @@ def _refuse(what: str, remedy: str = "replace the function that uses it with 'st
     if process := current():
         process.refuse(message)
     raise SimulationError(message)
+
+
+def _refuse_database(name: str, *_: object, **__: object) -> NoReturn:
+    _refuse(name, "Windows does not have it, so use dbm.sqlite3")
 
 
 @cache
@@ -142,6 +148,9 @@ keep_real(socket, "socketpair")  # on Windows, it connects through the loopback 
 replaces(BaseProcess, "start")(lambda *_: _refuse("multiprocessing"))
 replaces(interpreters, "create")(lambda *_: _refuse("a subinterpreter"))
 replaces(InterpreterPoolExecutor, "submit")(lambda *_, **__: _refuse("a subinterpreter"))
+for _name in ("dbm.gnu", "dbm.ndbm"):  # their writes cannot be seen
+    with suppress(ImportError):
+        replaces(import_module(_name), "open")(partial(_refuse_database, _name))
 
 
 _windll = _Library("ctypes.windll")

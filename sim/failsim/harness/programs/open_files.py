@@ -27,6 +27,7 @@ from traceback import walk_stack
 from types import FrameType
 from typing import Any
 
+from failsim.harness.node_process import find_caller
 from failsim.harness.programs.process import ProgramProcess, current, outside
 from failsim.harness.programs.windows import PASSED_THROUGH, is_programs
 from failsim.harness.storage.folders import Mount
@@ -35,6 +36,7 @@ from failsim.winreg.process import get_package
 IS_SIMULATED = sys.platform != "win32"
 
 _RESERVED = re.compile(r'[<>:"|?*\x01-\x1f]')  # Microsoft, "Naming Files, Paths, and Namespaces"
+_DEVICE = re.compile(r"(?i)(con|prn|aux|nul|com[1-9]|lpt[1-9])(\..*)?")  # the same page
 _STREAM = re.compile(r"(?i):[^:]+$|:[^:]*:\$DATA$")  # Microsoft, "File Streams"
 _ERRORS = {
     3: (errno.ENOENT, "The system cannot find the path specified"),
@@ -109,6 +111,13 @@ def is_illegal(path: str, *, may_be_stream: bool = False) -> bool:
     name = ntpath.basename(os.fsdecode(path).rstrip("/"))
     is_reserved = _RESERVED.search(_STREAM.sub("", name) if may_be_stream else name)
     return bool(IS_SIMULATED and is_reserved and _is_own_call(sys._getframe()))
+
+
+def check_device(process: ProgramProcess, path: str) -> None:
+    """Windows takes a name such as `AUX` for a device, and most versions also `aux.json`, so no file gets the data."""
+    name = ntpath.basename(os.fsdecode(path))
+    if _DEVICE.fullmatch(name):
+        process.refuse(f"{find_caller()}: {name} is the name of a device on Windows; choose another name")
 
 
 def check_open(name: str, path: str) -> None:

@@ -19,6 +19,16 @@ _originals: list[tuple[object, str, object]] = []
 _users: list[None] = []
 _lock = RLock()
 
+absent: set[str] = set()
+"""The names that `select_existing` has left out. tests/harness/test_python_internals.py knows which may be."""
+
+
+def select_existing(owner: object, *names: str) -> list[str]:
+    """Return the names that this system and this version of Python have."""
+    existing = [name for name in names if hasattr(owner, name)]
+    absent.update(f"{getattr(owner, '__name__', owner)}.{name}" for name in names if name not in existing)
+    return existing
+
 
 def replace(owner: object, name: str, value: object) -> None:
     """Declare a value for an attribute. Every thread sees it while a program, a generator or `on()` runs."""
@@ -47,9 +57,8 @@ def replaces[Function: Callable[..., Any]](owner: object, *names: str) -> Callab
     """Declare what programs call instead of these functions, if they exist. It gets the process, then the arguments."""
 
     def declare(function: Function) -> Function:
-        for name in names:
-            if hasattr(owner, name):
-                replace(owner, name, _dispatch(getattr(owner, name), function))
+        for name in select_existing(owner, *names):
+            replace(owner, name, _dispatch(getattr(owner, name), function))
         return function
 
     return declare

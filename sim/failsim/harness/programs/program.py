@@ -29,8 +29,8 @@ class Program:
     Details:
     - Each start gets fresh copies of your modules, and their platform checks see Windows. `os.pathsep` is `;`.
       Libraries that pip has installed are shared, so their state outlives a crash, unless you list them in `private`,
-      as in `private=["loguru"]`. `schedule` is always private. A job that a library runs in another process gives a
-      warning.
+      as in `private=["loguru"]`. `schedule` is always private. If a library runs a job in another process, the
+      result is inconclusive.
     - It may create local files, and change those that a program has created. They are removed before the next run of
       `crashes` or `ClusterMachine`, or when Python exits, unless you have changed them or `allow` names them. Any other
       existing file can only be read, also through SQLite. Opening it for writing is refused.
@@ -40,7 +40,7 @@ class Program:
       `fileno()`. The process is an administrator.
     - Time starts exactly at midnight on January 1, 2026, and passes only while the program waits. `monotonic` is ahead
       on later nodes, or behind with the seeds 2, 4, 6 and so on. Shared files, and local files that a program writes,
-      have simulated times. freezegun overrides the clocks, with a warning.
+      have simulated times. freezegun overrides the clocks, so the result is inconclusive.
     - The host name, the process ID and `random` follow the node and the seed. `os.urandom` and `secrets` stay real.
     - `ServiceFramework`, `win32event`, `servicemanager`, custom options, service control and `win32api.Reg*` work
       without pywin32 installed, and check argument types and access rights as it does. The resource comes online

@@ -10,6 +10,7 @@ from collections.abc import Iterator
 SETS_SYNC = re.compile(r"(?is)\bpragma\b.*\bsynchronous\b")
 CHANGES_ROWS = re.compile(r"(?i)\s*(insert|update|delete|replace)\b")
 ONLY_READS = re.compile(r"(?i)\s*select\b")
+HAS_QUERY = re.compile(r"(?i)\bselect\b")
 RETURNS = re.compile(r"(?i)\breturning\b")
 CHANGES_SCHEMA = re.compile(r"(?im)(^|;|\*/)\s*((create|drop|alter)\b|pragma\s+(\w+\.)?user_version\s*[=(])")
 """These statements do not count in `total_changes`. One can follow a comment."""

@@ -20,6 +20,7 @@ from failsim.harness.programs.patches import replace, replaces
 from failsim.harness.programs.process import ProgramProcess, current, format_traceback
 from failsim.harness.programs.watchdog import format_stack
 from failsim.history.notes import RISKY_SETTING, make_warning
+from failsim.syntax.note_wording import Weight
 
 _SIGNAL_SECONDS = 60
 """A thread that waits this long for another one to release its own lock is assumed to have a deadlock."""
@@ -59,7 +60,7 @@ class Lock:
         _wait_for_thread(process, find_holder, lambda: not self.locked(), timeout)
 
     def _wait_for_signal(self, process: ProgramProcess) -> None:
-        """Warn while the wait is open, because the test or the process can end before it counts as a deadlock."""
+        """The result is inconclusive meanwhile, because the test can end before this counts as a deadlock."""
         notes = process.findings.notes
         where = str(find_caller())
         start = process.now
@@ -68,7 +69,7 @@ class Lock:
             f"thread releases the lock. To find out, let it run for {_SIGNAL_SECONDS} more seconds."
         )
         key = RISKY_SETTING, f"{process.name}/{process.tasks[get_ident()].number}/{start}"
-        notes[key] = make_warning(RISKY_SETTING, where, message)
+        notes[key] = make_warning(RISKY_SETTING, where, message, weight=Weight.DOUBT)
         is_decided = False
         try:
             process.wait(lambda: not self.locked() or len(process.tasks) == 1, _SIGNAL_SECONDS)

@@ -2,15 +2,17 @@
 
 Windows keeps written data in its cache until a program flushes it (Microsoft, "File Caching"; Python, `os.fsync`).
 
-A write to several sectors can be torn (Microsoft, "WriteFile").
+A write to several sectors can be torn (Microsoft, "WriteFile"). A file's size can reach the disk before its data, and
+NTFS returns zeros beyond the data that it has written (Microsoft, "SetFileValidData").
 
-Assumed:  a file keeps all of its unsynced changes, returns to its last synced contents, or ends in the middle of its
-          last append. A new file stays, empty. Renames, removals and the initial files are durable.
+Assumed:  a file keeps all of its unsynced changes, returns to its last synced contents, or has a `Damage` in its last
+          write. A new file stays, empty. Renames, removals and the initial files are durable.
 """
 
 import os
 from collections.abc import Collection
 from contextlib import suppress
+from enum import StrEnum
 from pathlib import Path
 from typing import NamedTuple
 
@@ -20,13 +22,40 @@ Boot = tuple[str, int]
 """A node, and its count in `Session.boots`."""
 
 
+class Damage(StrEnum):
+    """What a power loss does to a write that is under way. Each value ends the names of its crash points."""
+
+    TORN_APPEND = "torn"
+    TORN_OVERWRITE = "torn-overwrite"
+    ZEROED_APPEND = "zeroed"
+
+
+class Tear(NamedTuple):
+    """A write that can be cut at the position `cut`. It ends at `end`, and the file had `old_size` before it."""
+
+    cut: int
+    end: int
+    old_size: int
+    is_append: bool = True
+
+    def allows(self, damage: Damage) -> bool:
+        return self.is_append == (damage is not Damage.TORN_OVERWRITE)
+
+    def apply(self, damage: Damage, written: bytes, synced: bytes) -> bytes:
+        """Return the contents of the damaged file."""
+        if damage is Damage.ZEROED_APPEND:
+            return written[: self.old_size].ljust(self.end, b"\0")
+        old = synced.ljust(self.old_size, b"\0")[self.cut : min(self.end, self.old_size)]
+        return written[: self.cut] + old + written[self.end :]
+
+
 class Writer(NamedTuple):
-    """`torn_size`: the file's size with half of its last change, if that is an append that can be torn."""
+    """`tear`: the file's last change, if that is a write that can be torn."""
 
     resource: str
     boot: Boot
     is_sqlite: bool = False
-    torn_size: int = 0
+    tear: Tear | None = None
 
 
 class WriteCache:
@@ -57,22 +86,23 @@ class WriteCache:
         if not self.has(path, writer):
             with suppress(FileNotFoundError):
                 self._synced[path] = writer, b"" if is_new else Path(path).read_bytes()
-        self.set_torn_size(path, 0)
+        self.set_tear(path, None)
 
-    def set_torn_size(self, path: str, size: int) -> None:
+    def set_tear(self, path: str, tear: Tear | None) -> None:
         if path in self._synced:
             writer, synced = self._synced[path]
-            self._synced[path] = writer._replace(torn_size=size), synced
+            self._synced[path] = writer._replace(tear=tear), synced
 
-    def can_tear(self, path: str) -> bool:
-        return bool(self._synced[path][0].torn_size)
+    def can_damage(self, path: str, damage: Damage) -> bool:
+        tear = self._synced[path][0].tear
+        return tear is not None and tear.allows(damage)
 
-    def tear(self, boots: Collection[Boot]) -> None:
-        """Make the data of these systems durable, except for the second half of each file's last append."""
+    def damage(self, boots: Collection[Boot], damage: Damage) -> None:
+        """Make the data of these systems durable, except for this damage to each file's last write."""
         for path in self.list_unsynced(boots):
-            writer, _ = self._synced.pop(path)
-            if writer.torn_size and os.path.isfile(path):
-                self._synced[path] = writer, Path(path).read_bytes()[: writer.torn_size]
+            writer, synced = self._synced.pop(path)
+            if writer.tear and writer.tear.allows(damage) and os.path.isfile(path):
+                self._synced[path] = writer, writer.tear.apply(damage, Path(path).read_bytes(), synced)
 
     def sync(self, path: str) -> None:
         """A program has flushed the file. In a database, that covers only the commits that this file holds."""

@@ -11,10 +11,8 @@ import shutil
 import tempfile
 import weakref
 from collections.abc import Callable, Collection, Iterable, Mapping
-from contextlib import suppress
 from dataclasses import KW_ONLY, dataclass
 from functools import partial
-from hashlib import sha256
 from os import PathLike
 from pathlib import Path, PureWindowsPath
 from typing import NamedTuple
@@ -34,6 +32,9 @@ WINDOWS_PATH = re.compile(r"[A-Za-z]:([\\/]|$)|[\\/]{2}[^\\/]")
 
 _COPIES = "copies"
 """The subfolder of the temporary folder that has the copies, at the same distances as their originals."""
+
+_MAX_SHOWN = 40
+"""Longer contents of a file are described by their size."""
 
 _BELOW_CURRENT_FOLDER = re.compile(r"^/.*?/(?=[A-Za-z]:(/|$))")  # other systems take a drive for a relative folder
 _LITERAL_START = re.compile(r"//[^/]*|.*?[:\\][^/]*")  # the first name that they would look up
@@ -71,14 +72,14 @@ class SharedFolder:
     - On other systems, a Windows path outside `shared` is a temporary local file. Its folder is assumed to exist when a
       program creates the file.
     - A power loss with `lose_unsynced` keeps a write or truncation that came before `os.fsync` or a graceful stop.
-      Otherwise, the file has its last synced contents, and a new file is empty. Only `crashes` also tears an append.
+      Otherwise, the file has its last synced contents, and a new file is empty. Only `crashes` also tears a write.
     - It loses a SQLite commit with `synchronous` `OFF`, or `NORMAL` in WAL mode, unless a synced commit follows
       (https://sqlite.org/pragma.html#pragma_synchronous). With `NORMAL`, a checkpoint or the last `close()` also keeps
       it.
     - It keeps a rename, a removal, any other SQLite commit, a tool's write, and an initial file. For a commit with
       `journal_mode` `DELETE` and without `synchronous` `EXTRA`, that is an assumption, which `crashes` states.
-    - A commit with `journal_mode` `MEMORY` or `OFF` gets the warning `risky-setting`. A real crash inside it can
-      corrupt the database, but no simulated crash is inside a commit.
+    - A commit with `journal_mode` `MEMORY` or `OFF`, or with `synchronous` `OFF`, fails with the finding
+      `risky-setting`. A real crash inside it can corrupt the database, but no simulated crash is inside a commit.
     - In a shared database, failsim refuses a writable `blobopen` outside a transaction, and a connection that does not
       come from `sqlite3.connect` (pass a subclass as `factory=`). It also refuses a change to a shared file through
       `ATTACH`, `VACUUM INTO`, a Unix function such as `os.pwrite`, or a link that `shared` does not list, and any
@@ -148,7 +149,7 @@ def _is_on_this_computer(path: Path) -> bool:
 
 
 def _describe_data(data: bytes) -> str:
-    return f"{len(data)} bytes" if len(data) > 40 else repr(data).removeprefix("b")
+    return f"{len(data)} bytes" if len(data) > _MAX_SHOWN else repr(data).removeprefix("b")
 
 
 class Storage:
@@ -318,19 +319,10 @@ class Storage:
         shown = PureWindowsPath(name) if WINDOWS_PATH.match(name) else name
         if is_database:
             return f"Lost: the unsynced commits to {shown}. To sync each commit, use PRAGMA synchronous = FULL."
+        if len(written) == len(synced) > _MAX_SHOWN:
+            start = next(index for index, byte in enumerate(written) if byte != synced[index])
+            return f"Lost: {shown} keeps its size, but has old data or zeros after its first {start} bytes."
         return f"Lost: {shown} reverts from {_describe_data(written)} to {_describe_data(synced)}."
-
-    def fingerprint(self) -> object:
-        """Return a value that is equal for simulations whose programs have left the same files."""
-        with suppress(OSError):
-            roots = map(Path, filter(None, [self._temporary, *self.created]))
-            return frozenset(
-                (str(path).removeprefix(self._temporary), path.is_file() and sha256(path.read_bytes()).digest())
-                for root in roots
-                if root.exists()
-                for path in (root, *root.rglob("*"))
-            )
-        return object()  # a file is locked, so the state counts as new
 
     def close(self) -> None:
         if self._temporary:

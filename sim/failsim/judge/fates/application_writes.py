@@ -18,6 +18,7 @@ from failsim.history.fates import Cause
 from failsim.history.ledger import Ledger
 from failsim.judge.fates.write_judgment import Judgment
 from failsim.judge.tracking.monitor import Monitor
+from failsim.registry.values import plain_data
 
 _DIAGNOSTICS = re.compile(r"(?i)\\((\w*diagnostics?|diag|debug|trace|logs?|eventlog\\.*)\\[^\\]*|pid|processid)$")
 """The paths of values that describe one node. Others may have a reader that is not simulated, so they are state."""
@@ -94,6 +95,7 @@ def find_overwrites(
                 replaced = _list_replaced(made, made[event.write])
                 if reverts:
                     replaced = [each for each in replaced if _is_revert(event, each, started.get(command.by, 0))]
+                    replaced = [each for each in replaced if not _is_recount(made, made[event.write], each)]
                 if any(change.before != before for change in replaced):  # otherwise they changed nothing
                     yield Overwrite(event.write, replaced[0].event.write, _describe(made[event.write], replaced))
         ledger.take(event)
@@ -103,6 +105,13 @@ def _is_revert(write: events.Write, change: _Change, started: int) -> bool:
     """Deleting a new value consumes a request. A new process that finds a value missing writes its default."""
     is_default = change.event.data is None and started > change.event.id
     return change.by == OPERATOR and write.data is not None and write.data == change.before and not is_default
+
+
+def _is_recount(made: Mapping[int, _Change], own: _Change, change: _Change) -> bool:
+    """Whether an application's counter has been set back by one, and merely reaches its earlier number again."""
+    is_own_number = any(each in made and made[each].by == own.by for each in change.event.replaced)
+    start = plain_data(change.event.data)
+    return is_own_number and isinstance(start, int) and plain_data(own.event.data) == start + 1
 
 
 def _list_replaced(made: Mapping[int, _Change], own: _Change) -> list[_Change]:

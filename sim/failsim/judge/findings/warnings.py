@@ -190,7 +190,7 @@ def _list_step_errors(monitor: Monitor) -> Iterator[tuple[int, ScenarioNote]]:
             problem = f"'{command.text}' failed with"
             yield command.step, _warn_of_rejection(monitor, command.step, problem, f"{error.name} ({error.number})")
 
-    for number, text, output in () if monitor.is_disturbed else sorted(monitor.facts.shown_errors):
+    for number, text, output in () if _accepts_errors(monitor) else sorted(monitor.facts.shown_errors):
         if number not in dict(monitor.facts.script_errors):
             yield number, _warn_of_rejection(monitor, number, f"'{text}' failed: {output.removesuffix('.')}.")
 
@@ -225,9 +225,14 @@ def _is_expected(monitor: Monitor, command: Command) -> bool:
     is_edit = command.id in monitor.attempts
     if command.must_fail or (is_edit and expected is not None and Fate.REJECTED in expected.fates):
         return True
-    if monitor.begin.expect.changes is Invariant.SO_FAR:  # a test can read a status, but rarely does after an edit
-        return not (is_edit and _is_by_operator(command))
+    if monitor.begin.expect.changes is Invariant.SO_FAR:
+        return not _is_by_operator(command)  # an application gets the error
     return monitor.is_disturbed
+
+
+def _accepts_errors(monitor: Monitor) -> bool:
+    """Whether the expectation lets any step fail. That of a simulation does not."""
+    return monitor.is_disturbed and monitor.begin.expect.changes is not Invariant.SO_FAR
 
 
 def _is_accounted_for(monitor: Monitor, command: Command) -> bool:
@@ -323,7 +328,7 @@ def list_unchecked_state(monitor: Monitor) -> Iterator[ScenarioNote]:
             yield make_warning(rule, "steps", text)
 
     # A fault takes no `fails: true`, and a command that only starts the service has not failed.
-    is_excused = monitor.is_disturbed or monitor.is_final_state_unknown  # the second cluster may have taken it
+    is_excused = _accepts_errors(monitor) or monitor.is_final_state_unknown  # the second cluster may have taken it
     for step, node in () if is_excused else sorted(monitor.facts.failed_joins):
         problem = f"{node} did not join the cluster, so the next steps ran without it."
         advice = f"If that is intended, set 'accept_warnings: [{REJECTED_COMMAND}]'."
