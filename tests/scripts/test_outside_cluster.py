@@ -92,7 +92,8 @@ def test_permissions_of_a_key_are_not_offered_as_harmless():
     ],
 )
 def test_unsupported_net_code_does_not_throw(text):
-    assert run(f"try {{\n$x = {text}\nLOSE\n}} catch {{ }}").passed is False
+    verdict = run(f"try {{\n$x = {text}\nLOSE\n}} catch {{ }}")
+    assert ([write.fate for write in verdict.writes], bool(verdict.passed)) == (["lost"], False)
 
 
 def test_an_answer_about_a_collection_ends_when_it_changes():
