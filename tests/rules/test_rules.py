@@ -19,6 +19,7 @@ from failsim.declarations.risks import RISK_RULES
 from failsim.history.account import EXPOSED
 from failsim.history.fates import Cause, Fate
 from failsim.judge import rule_ids
+from failsim.judge.result import Standard
 from failsim.rules import CLUSTERS, FATES_WITH_CAUSES, RISKS, RULES, Example, Rule
 from failsim.scripts.report.findings import findings
 from failsim.syntax.reason_wording import REMEDIES, WORDINGS
@@ -52,7 +53,7 @@ def runbook(text: str, cluster: str = "basic", options: str = "", name: str = "c
 def run_example(rule: Rule, example: Example, options: str) -> tuple[int, set[str]]:
     if rule.language == "yaml":
         Path("scenario.yaml").write_text(f"{CLUSTERS[example.cluster].yaml}\n{example.text}\n", encoding="utf-8")
-        verdict = run_once("scenario.yaml")
+        verdict = run_once("scenario.yaml").held_to(Standard.FINDINGS)
         return {True: 0, False: 1, None: 3}[verdict.passed], {each.id for each in findings(verdict)}
     name = "ticket.txt" if rule.language == "text" else "change.ps1"
     code, found = runbook(example.text, example.cluster, options, name)
@@ -146,7 +147,7 @@ def test_resource_left_offline_is_reported_at_the_last_command_that_stopped_it(o
 
 def test_dependent_resource_that_only_the_failover_starts_is_left_offline() -> None:
     restart = "# restart\nStop-ClusterResource 'SQL Server'\nStart-ClusterResource 'SQL Server'"
-    assert runbook(restart, "sql-known") == (0, ["2 left-offline"])
+    assert runbook(restart, "sql-known") == (1, ["2 left-offline"])
     assert runbook(f"{restart}\nStart-ClusterResource 'SQL Server Agent'", "sql-known") == (0, [])
 
 

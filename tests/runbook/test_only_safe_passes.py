@@ -61,6 +61,12 @@ def test_a_switch_is_tried_both_ways(parameters, lines, arguments):
     assert (result.passed, arguments in result.reasons[0]) == (False, True)
 
 
+def test_a_line_that_cannot_be_analyzed_with_a_switch_is_a_doubt():
+    lines = "param([switch]$A)", "$name = if ($A) { Get-Content name.txt } else { 'App' }", EDIT
+    result = check(*lines, "Stop-ClusterResource $name", START)
+    assert (result.passed, "with the argument -A: Stop-ClusterResource" in result.reasons[0]) == (None, True)
+
+
 def test_a_given_switch_is_not_reversed():
     assert check("param([switch]$A)", f"if ($A) {{ {STOP} }}", EDIT, START, arguments=["-A:$false"]).passed is True
 

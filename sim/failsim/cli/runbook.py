@@ -201,7 +201,7 @@ def _parse_variables(_context: click.Context, _option: click.Parameter, given: t
 @click.option(
     "--strict/--no-strict",
     default=None,
-    help="Fail on warnings, such as an edit that was not reached or a resource left offline.",
+    help="Also fail on warnings, such as a value that changes its type.",
 )
 @click.option(
     "--config",
@@ -266,9 +266,10 @@ def runbook(
     If the --cluster file is a scenario, its 'steps' and 'expect' are ignored. Without a cluster, failsim guesses one
     from the script, which can show a loss but never gives a pass.
 
-    Exit code 0 (PASS): every change survives. 1 (FAIL): a change does not survive, or a command is rejected.
-    2: invalid input. 3 (INCONCLUSIVE): a line could not be analyzed, a change is lost in only some cases, no change
-    ran, or the check did not finish. For several files, 2 takes precedence, then 1, then 3.
+    Exit code 0 (PASS): every change survives. 1 (FAIL): a change or its undo does not survive, a command is rejected,
+    or a dependent resource stays offline. 2: invalid input. 3 (INCONCLUSIVE): a line could not be analyzed, a change is
+    lost in only some cases or was not checked, or the check did not finish. For several files, 2 takes precedence, then
+    1, then 3.
     """
     given = click.get_current_context().params
     _refuse_conflicts(given)

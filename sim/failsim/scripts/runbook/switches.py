@@ -10,9 +10,11 @@ from itertools import combinations, islice
 from msgspec.structs import replace
 
 from failsim.history.account import UNCHECKED, Entry
-from failsim.judge.rule_ids import INCOMPLETE_CHECK, NOT_REACHED
+from failsim.judge.rule_ids import INCOMPLETE_CHECK, NOT_REACHED, entry_rule_id
+from failsim.report.account import describe_entry
 from failsim.scenario.model import Scenario
 from failsim.scripts.report.findings import FIRST_LINE, WARNING, LineFinding
+from failsim.scripts.runbook.account import list_unknown
 from failsim.scripts.runbook.other_runs import (
     DecideWith,
     OtherRuns,
@@ -24,6 +26,7 @@ from failsim.scripts.runbook.other_runs import (
 from failsim.scripts.runbook.parameters import MissingParameter, list_missing_parameters, with_switches
 from failsim.scripts.runbook.removals import list_removal_warnings
 from failsim.scripts.runbook.rule import Decision
+from failsim.scripts.runbook.unchecked import can_lose_change
 from failsim.syntax.note_wording import Weight
 from failsim.syntax.reason import get_argument
 
@@ -47,7 +50,7 @@ def check_switches(
             tried[chosen] = decision
             result.decisions.append(decision)
             condition = f"with the argument{'s' if chosen[1:] else ''} {name}"
-            found = [*list_losses(decision), *list_removal_warnings([decision])]
+            found = [*list_losses(decision), *list_removal_warnings([decision]), *_list_unresolved(decision, own)]
             result.warnings += list_new_warnings(condition, found, decision, own)
             result.not_reached |= revise_account(result.list_idle(own), own, decision, name)
 
@@ -65,6 +68,14 @@ def check_switches(
     elif tried:
         result.not_reached |= dict(_settle_unreached(result, own, list(tried.values())))
         result.note_checked(f"the script with {', '.join(switch.argument for switch in switches)}")
+
+
+def _list_unresolved(other: Decision, own: Decision) -> Iterator[LineFinding]:
+    """Yield a doubt for each command that runs either way, but can be analyzed only without the switches."""
+    listed = {entry.location for entry in (*own.outcome.unresolved, *own.outcome.not_reached)}
+    for entry in (entry for case in other.cases for entry in list_unknown(case)):
+        if entry.location not in listed and can_lose_change(entry, own.scenario):
+            yield LineFinding(entry.location, WARNING, describe_entry(entry), entry_rule_id(entry), Weight.DOUBT)
 
 
 def _list_combinations(
