@@ -53,8 +53,9 @@ def runbook(text: str, cluster: str = "basic", options: str = "", name: str = "c
 def run_example(rule: Rule, example: Example, options: str) -> tuple[int, set[str]]:
     if rule.language == "yaml":
         Path("scenario.yaml").write_text(f"{CLUSTERS[example.cluster].yaml}\n{example.text}\n", encoding="utf-8")
-        verdict = run_once("scenario.yaml").held_to(Standard.FINDINGS)
-        return {True: 0, False: 1, None: 3}[verdict.passed], {each.id for each in findings(verdict)}
+        verdict = run_once("scenario.yaml")
+        passed = False if verdict.held_to(Standard.FINDINGS).failures else verdict.passed
+        return {True: 0, False: 1, None: 3}[passed], {each.id for each in findings(verdict)}
     name = "ticket.txt" if rule.language == "text" else "change.ps1"
     code, found = runbook(example.text, example.cluster, options, name)
     return code, {each.split()[1] for each in found}
