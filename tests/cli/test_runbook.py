@@ -51,7 +51,7 @@ def test_step_below_a_pasted_prompt_is_not_treated_as_output(
         encoding="utf-8",
     )
     status, out, _ = called(capsys, str(ticket), *ONLINE)
-    assert (status, f"{ticket}:5: lost" in out) == (1, True)
+    assert (status, f"{ticket}:5: may be lost" in out) == (3, True)
 
 
 def test_surviving_edit_exits_0_in_every_schedule(capsys: pytest.CaptureFixture[str]) -> None:

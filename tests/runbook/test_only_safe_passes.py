@@ -137,6 +137,7 @@ def test_a_change_that_needs_an_event_that_is_not_simulated_is_a_doubt(lines):
         ((EDIT, rf"if ((gp HKLM:\SOFTWARE\App).Port -eq 1) {{ {LOSS} }}"), True),
         (("param($Port)", SET_MODE, f"if ($Port) {{ {EDIT} }}"), None),
         ((EDIT, "if (Test-Path a) { throw 'late' }"), True),
+        ((r"if ((gp HKLM:\SOFTWARE\App).Port -eq 80) { throw 'guard' }",), True),
     ],
 )
 def test_the_scenario_of_a_script_has_its_result(lines, passed):

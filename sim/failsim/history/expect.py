@@ -5,6 +5,7 @@ from enum import StrEnum
 from failsim.history.fates import AnomalyKind, Cause, Fate
 from failsim.json_types import Frozen
 from failsim.registry import KeyPath, Value
+from failsim.syntax import lazy_re as re
 
 
 class Invariant(StrEnum):
@@ -124,3 +125,6 @@ class Expect(Frozen, kw_only=True):
 
 PROCEDURE = Expect(changes=Invariant.SURVIVE)
 """The expectation of every procedure. In a scenario file it is `expect: {changes: survive}`."""
+
+PROCEDURE_TITLE = re.compile(" on (the cluster of |a guessed cluster)")
+"""Found in the title of a scenario that `runbook` has built."""

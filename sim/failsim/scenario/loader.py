@@ -21,6 +21,7 @@ from failsim.cluster.profile import Profile
 from failsim.commands.arguments import find_name
 from failsim.files.scenario_files import find_golden
 from failsim.files.text import collapse_spaces
+from failsim.history.expect import PROCEDURE_TITLE
 from failsim.json_types import JsonObject
 from failsim.registry import EMPTY
 from failsim.scenario.input_errors import reject_unclear_input
@@ -70,7 +71,6 @@ if TYPE_CHECKING:
 NO_FILE = "<scenario>"
 """The file name in error messages for a scenario that has no file."""
 
-PROCEDURE_TITLE = re.compile(" on (the cluster of |a guessed cluster)")
 
 _CLUSTER_SECTIONS = ("cluster", "registry")
 

@@ -9,7 +9,7 @@ from typing import NamedTuple
 from failsim.history import events
 from failsim.history.account import NO_ELEMENTS, STOPPED, Entry, Status, find_suppression
 from failsim.history.events import AnyEvent, Begin, Checkpoint, Command
-from failsim.history.expect import Expect, Invariant
+from failsim.history.expect import PROCEDURE, PROCEDURE_TITLE, Expect, Invariant
 from failsim.history.fates import Fate, all_survive
 from failsim.history.ledger import Ledger
 from failsim.history.notes import (
@@ -176,8 +176,16 @@ def list_failed_steps(monitor: Monitor) -> Iterator[ScenarioNote]:
     """Yield a warning for each rejected command and script error that nothing handles, expects or already reports.
 
     After a command that was not analyzed, the error may be the simulation's, so it is only a doubt.
+    `runbook` judges a script's error by what it leaves behind, so in its scenario, the error itself is only a note.
     """
     for step, warning in _list_step_errors(monitor):
+        if (
+            warning.code == SCRIPT_ERROR
+            and monitor.begin.expect == PROCEDURE
+            and PROCEDURE_TITLE.search(monitor.begin.scenario)
+        ):
+            yield warning.with_parts(weight=Weight.NOTE)
+            continue
         unanalyzed = monitor.entries(Status.UNRESOLVED) if monitor.facts.unanalyzed else ()
         may_follow = any(0 < entry.step <= step and entry.code not in (STOPPED, NO_ELEMENTS) for entry in unanalyzed)
         yield warning.with_parts(weight=Weight.DOUBT) if may_follow else warning
