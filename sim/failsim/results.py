@@ -32,7 +32,6 @@ from failsim.history.fates import Fate, all_survive, join_fates
 from failsim.history.notes import ScenarioNote
 from failsim.json_types import JsonObject
 from failsim.judge.failures.failure import Subject
-from failsim.judge.failures.stored_failures import get_failure
 from failsim.judge.findings.warnings import describe_losses
 from failsim.judge.outages import Diagnosis
 from failsim.judge.outages.estimate import Estimate
@@ -175,12 +174,12 @@ class Check(check.Check, kw_only=True):
     def _judge_label(self, label: str) -> list[tuple[str, bool | None, str]]:
         """Return the figure's rows for a label: the question, the answer, and each way not to survive."""
         question = f"{label}: always survives?"
-        failures = [line for line in self.failing if get_failure(line).heading == (Subject.WRITES, label)]
+        failures = [each for each in self.failing if each.heading == (Subject.WRITES, label)]
         rows: list[tuple[str, bool | None, str]] = []
         for fate, shown in self.writes[label].fates.items():
             if not all_survive(fate):
                 # A failure with this fate may know more than the example does.
-                own = [line for line in failures if get_failure(line).fate == fate]
+                own = [each for each in failures if each.fate == fate]
                 when = self.describe_when(own[0]) if len(own) == 1 else describe_example(shown.departures)
                 rows.append(("" if rows else question, False, ", ".join(filter(None, (fate, when)))))
         return rows or [(question, self.complete or None, "")]
@@ -286,7 +285,7 @@ class LossMap(lossmap.LossMap, kw_only=True):
         from failsim.report.notebook import render_loss_map as shown  # noqa: PLC0415 - for notebooks
         from failsim.report.result_summary import add_summary  # noqa: PLC0415
 
-        return shown(add_summary(self._named(), self.scenario, self.deciding, result=self))
+        return shown(add_summary(self._named(), self, self.scenario))
 
     def _shown(self, write: str | None) -> str:
         labels = distinct(label for part in self.parts for label, _ in part.fates)
@@ -307,7 +306,7 @@ class LossMap(lossmap.LossMap, kw_only=True):
         for number, act in enumerate((may.as_stated for may in self.scenario.may), 1):
             what = f"{act.kind} {act.target or act.resource or ''}" if isinstance(act, Fault) else act.commands[0].text
             called[f"may/{number}/at/1"] = what.strip()
-        document = to_document(self)
+        document = self.to_json()
         if len({called.get(name, name) for name, _ in self.windows}) < len(self.windows):
             return document
         for part in (document, *document["regions"]):
@@ -350,17 +349,11 @@ def _first_few(items: Iterable[str], limit: int = 3) -> str:
     return ", ".join(names[:limit]) + (f" and {len(names) - limit:,} more" if len(names) > limit else "")
 
 
-def to_document(result: check.Check | sweep.Sweep | lossmap.LossMap) -> JsonObject:
-    """Return a result's JSON for the reports, in which each failure still has its record."""
-    return result.to_json() | {"failures": list(result.failure_lines)}
-
-
 def summarize(result: check.Check | sweep.Sweep) -> JsonObject:
-    """Return the same document with its summary, for which the reruns are made."""
+    """Return the result's JSON with its summary, for which the reruns are made."""
     from failsim.report.result_summary import add_summary  # noqa: PLC0415 - only for a report
 
-    failing = replay_failures(result)
-    return add_summary(to_document(result), result.scenario, result.deciding, failing, result)
+    return add_summary(result.to_json(), result, result.scenario, replay_failures(result))
 
 
 def replay_failures(result: check.Check | sweep.Sweep) -> Iterator[Verdict]:

@@ -114,7 +114,7 @@ def answers(found: Check) -> dict[str, Any]:
         f"{label}/{kind}": of for label, each in found.writes.items() for kind, of in _kinds(each.fates, each.causes)
     }
     figures |= {"anomalies": found.anomalies, "failing": found.failing}
-    return {name: {each: len(shown.departures) for each, shown in of.items()} for name, of in figures.items()}
+    return {name: {str(each): len(shown.departures) for each, shown in of.items()} for name, of in figures.items()}
 
 
 def _kinds(fates: Any, causes: Any) -> tuple[tuple[str, Any], ...]:

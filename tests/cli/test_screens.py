@@ -7,6 +7,7 @@ from pathlib import Path
 
 import pytest
 
+from failsim.judge.failures.stored_failures import read_line
 from failsim.judge.shown_failures import merge_failures
 from tests.support.click_runner import call
 
@@ -85,8 +86,8 @@ def test_verbose_and_json_have_what_is_counted(command):
 
 
 def test_a_misplaced_role_is_one_failure_for_all_wrong_owners():
-    failures = [f"resources: Disk: expected on A, found on {node}" for node in "BC"]
-    assert merge_failures(failures) == {0: "resources: Disk: expected on A, found on B or on C"}
+    failures = [read_line(f"resources: Disk: expected on A, found on {node}") for node in "BC"]
+    assert list(map(str, merge_failures(failures))) == ["resources: Disk: expected on A, found on B or on C"]
 
 
 @pytest.mark.parametrize("command", ["run", "check", "sweep --seeds 2 --jobs 1"])

@@ -99,8 +99,9 @@ def test_no_limit_allows_for_a_missing_witness(create):
 @pytest.mark.slow
 def test_an_expected_failure_hides_no_longer_outage_in_another_timing(create):
     create(NO_WITNESS, "crash")
-    assert report()[0] == 0
+    assert report()[0] == call("check scenarios/crash.yaml").exit_code == 0
     change(NO_WITNESS.replace("Threshold: 20", "Threshold: 120"))
+    assert call("check scenarios/crash.yaml").exit_code == 1
     code, text = report()
     assert (code, "If its node crashes, Shop is down for 2 min" in text) == (1, True)
     call(f"{INIT} --accept")

@@ -25,7 +25,7 @@ def list_failures(folder, cluster, pattern="*", *, check=False):
     for test in failsim.find_scenarios(f"{folder}/scenarios/{pattern}.yaml"):
         result = judge_scenario(test, settings.run(test), settings)
         if not (result.passed or result.expected_failure):
-            failures[Path(test.file).stem] = list(map(name_failure, result.failure_lines))
+            failures[Path(test.file).stem] = list(map(name_failure, result.failure_records))
     return failures
 
 

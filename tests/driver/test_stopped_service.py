@@ -32,7 +32,7 @@ def test_a_run_names_the_other_timing_and_a_check_fails(scenario):
     assert run.passed is True
     assert [(chance.kind, chance.failures) for chance in run.chances] == [("health-check", (LOST,))]
     assert failsim.replay(run.chances[0].replay).failures == (LOST,)
-    assert failsim.check(scenario).failure_lines == (f"{LOST}, for example if {EARLY}",)
+    assert failsim.check(scenario).failures == (f"{LOST}, for example if {EARLY}",)
 
 
 @pytest.mark.slow

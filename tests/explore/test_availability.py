@@ -118,7 +118,7 @@ def test_other_expectations_hold_for_every_timing_or_fail(expect: Any, passed: b
         scenario({"at": "5s", "do": "Get-ClusterNode"}, may=[{"fault": "crash", "node": "A"}], expect=expect)
     )
     assert found.passed is passed
-    assert passed or failsim.replay(found.counterexample).failures == tuple(found.failing)
+    assert passed or failsim.replay(found.counterexample).failures == tuple(map(str, found.failing))
 
 
 def test_a_role_that_can_stay_down_has_a_reason_and_a_token() -> None:

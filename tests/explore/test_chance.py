@@ -93,7 +93,7 @@ def test_an_easy_failure_is_found_although_the_search_stops_at_once():
     may = [{"fault": "crash", "node": node} for node in "AB"]
     found = failsim.check(scenario(may=may, expect={"quorum": "kept"}), at_most=1)
     assert (found.passed, found.complete) == (False, False)
-    assert failsim.replay(found.counterexample).unmet_lines == tuple(found.failing)
+    assert failsim.replay(found.counterexample).unmet == tuple(found.failing)
 
 
 def test_an_easy_loss_is_found_although_the_search_stops_at_once():

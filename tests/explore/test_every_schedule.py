@@ -19,6 +19,7 @@ from failsim.history.account import Entry, Location, Status
 from failsim.judge.state_key import state_key
 from failsim.judge.tracking.monitor import Monitor
 from failsim.report.console.check_result import show_check
+from failsim.results import summarize
 from failsim.scenario.model import Scenario
 from tests.support.disturbances import disturbed_scenarios
 from tests.support.runs import run_once
@@ -48,7 +49,7 @@ def if_slow(command: str) -> Scenario:
 
 def shown(result: Check) -> str:
     out = Console(file=io.StringIO(), width=200)
-    show_check(result.to_json(), lambda token: failsim.replay(token, result.scenario), out, result.scenario.expect)
+    show_check(summarize(result), lambda token: failsim.replay(token, result.scenario), out, result.scenario.expect)
     return out.file.getvalue()
 
 
@@ -59,14 +60,16 @@ def test_a_write_of_another_schedule_is_judged_also_from_yaml_and_tokens() -> No
     assert run_once(scenario).passed  # a failed stop reaches the write too, but then the role is online
     for each in (scenario, failsim.loads(scenario.text)):
         result = check(each)
-        assert list(result.failing) == ["writes: line 4: expected kept or superseded, found lost (offline-edit)"]
-        assert failsim.replay(result.counterexample).failures == tuple(result.failing)
+        assert list(map(str, result.failing)) == [
+            "writes: line 4: expected kept or superseded, found lost (offline-edit)"
+        ]
+        assert failsim.replay(result.counterexample).failure_records == tuple(result.failing)
     assert sweep(scenario, seeds=6, jobs=1).passed is False
 
 
 def test_a_command_that_another_schedule_rejects_fails_the_check() -> None:
     result = check(if_slow(r"Add-ClusterCheckpoint -ResourceName R -RegistryCheckpoint 'SOFTWARE\R'"))
-    assert [line.split(": ")[:2] for line in result.failing] == [["commands", "line 4"]]
+    assert [failure.heading for failure in result.failing] == [("commands", "line 4")]
 
 
 @pytest.mark.slow
@@ -101,7 +104,7 @@ def test_a_script_is_disturbed_where_its_undisturbed_run_does_nothing() -> None:
         if ((Get-ClusterGroup G).OwnerNode.Name -eq 'B') {{ {EDIT} }}"""
     tried = dict(disturbed_scenarios(failsim.runbook("change.ps1", failsim.loads(QUICK), text=text)))
     assert list(tried) == ["A fails", "A restarts", "B fails", "B restarts", "R fails", "somebody moves G"]
-    assert list(check(tried["somebody moves G"]).failing) == [
+    assert list(map(str, check(tried["somebody moves G"]).failing)) == [
         "writes: line 2: expected kept or superseded, found stranded (wrong-node)"
     ]
 
@@ -112,7 +115,7 @@ def test_a_command_that_a_disturbance_rejects_is_tolerated() -> None:
     disturbed = dict(disturbed_scenarios(scenario))["B fails"]
     assert failsim.check(disturbed).passed
     strict = failsim.loads(disturbed.text.replace("survive-unless-rejected", "survive"))
-    assert {line.split(": ")[0] for line in check(strict).failing} == {"commands"}
+    assert {failure.subject for failure in check(strict).failing} == {"commands"}
 
 
 @pytest.mark.parametrize(
@@ -135,4 +138,4 @@ def test_no_check_mark_is_printed_next_to_a_loss() -> None:
     assert shown(result).splitlines()[-1].startswith("FAIL: ")
     assert "✓" not in shown(result)
     safe = check(failsim.runbook("change.ps1", failsim.loads(QUICK), text=EDIT))
-    assert shown(safe).endswith("PASS: no failure with any possible timing.\n")
+    assert shown(safe).endswith("PASS: Port = 81 is kept; no failure with any possible timing.\n")

@@ -66,8 +66,8 @@ def test_an_optional_fault_is_named_with_its_times():
 
 
 def test_a_tie_gets_an_example():
-    failures = failsim.check(failsim.loads(RACE.replace("{between: [10s, 15s]}", "10s"))).unmet_lines
-    assert [line.rpartition(", ")[2] for line in failures] == [
+    failures = failsim.check(failsim.loads(RACE.replace("{between: [10s, 15s]}", "10s"))).unmet
+    assert [str(failure).rpartition(", ")[2] for failure in failures] == [
         "for example with the default timing",
         "for example if simultaneous events happen in a different order",
     ]
@@ -113,7 +113,7 @@ def test_a_role_with_two_resources_is_one_expectation():
     reason = "the resource Disk of App is Offline after the role was taken offline by step 1, but should be Online."
     assert summarize_run(run_once(scenario)).reason == reason
     for result in (failsim.check(scenario), failsim.sweep(scenario, seeds=2, jobs=1)):
-        assert add_summary(result.to_json(), scenario)["summary"]["reason"].startswith("1 expectation can fail")
+        assert add_summary(result.to_json(), result, scenario)["summary"]["reason"].startswith("1 expectation can fail")
 
 
 def test_a_sweep_says_what_separates_short_from_long_downtime():

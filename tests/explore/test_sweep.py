@@ -64,7 +64,7 @@ def test_run_17_is_the_run_of_seed_17(plain: failsim.Sweep) -> None:
         assert share.first_seed == fates.index(fate)
         assert to_lines(failsim.replay(share.replay).history) == to_lines(runs[share.first_seed].history)
     assert plain.passed is all(run.passed for run in runs)
-    assert set(plain.failing) == {line for run in runs for line in run.failures}
+    assert set(map(str, plain.failing)) == {line for run in runs for line in run.failures}
     assert any("crash" in str(event) for run in runs for event in run.history), "no fault of `may` struck"
 
 

@@ -9,7 +9,8 @@ from failsim.explore.check import check
 from failsim.explore.checker.search import DEFAULT_REDUCTIONS, Reduction, StopSearch
 from failsim.explore.reruns import list_order
 from failsim.judge.findings.warnings import list_failed_steps
-from failsim.report.result_summary import summarize_run, summarize_search
+from failsim.report.result_summary import get_summary, summarize_run
+from failsim.results import summarize
 from failsim.routes.tests import RunSettings, judge_scenario
 from failsim.scenario.loader import load_dictionary, loads
 from tests.support.runs import run_once
@@ -35,7 +36,7 @@ def scenario(*steps, nodes="AB", timing=None, **more):
 
 
 def list_notes(result):
-    return "\n".join(summarize_search(result.to_json(), result.scenario.expect).list_notes())
+    return "\n".join(get_summary(summarize(result)).list_notes())
 
 
 @pytest.mark.slow
@@ -44,7 +45,7 @@ def test_the_bundled_night_passes_without_warnings_and_says_what_it_tolerates():
     checked = failsim.check(NIGHT, strict=True)
     assert checked.passed
     assert TOLERATED in list_notes(checked)
-    assert "tolerated loss of edit" in summarize_search(checked.to_json(), checked.scenario.expect).reason
+    assert "tolerated loss of edit" in get_summary(summarize(checked)).reason
 
 
 @pytest.mark.slow

@@ -13,7 +13,6 @@ from failsim.explore.check import check
 from failsim.explore.checker.search import DEFAULT_REDUCTIONS, Reduction
 from failsim.explore.parts import own
 from failsim.gate.starter_suite import read_templates
-from failsim.judge.failures.stored_failures import get_failure
 from tests.laws.realistic.clusters import draw_layout, draw_registry
 
 BRANCHES, TESTS = 150, 4
@@ -37,7 +36,7 @@ def search(scenario, reductions):
 
 
 def list_failed(checked):
-    return {get_failure(line).key for line in checked.failing}
+    return {failure.key for failure in checked.failing}
 
 
 def compare(scenario):

@@ -220,7 +220,7 @@ def test_every_report_explains_the_outage():
     line = f"Billing was down from 20 s to the end of the run: {reason}."
     for text in (out.getvalue(), page(found), found._repr_html_()):
         assert line in text
-    assert f"{line.partition(': ')[2]} Billing is down at the end." in explain_failures(found, found.failures)
+    assert f"{line.partition(': ')[2]} Billing is down at the end." in explain_failures(found, found.failure_records)
     assert "lost quorum: 1 of 3 votes; event 1177 logged" in out.getvalue()
     assert out.getvalue().endswith("FAIL: quorum is lost after A and B crashed at 20 s, but should be kept.\n")
     (outage,) = found.to_json()["availability"]["roles"]["Billing"]["outages"]

@@ -128,7 +128,7 @@ def test_a_check_finds_a_move_while_the_checkpoint_is_removed(options):
     scenario["may"] = [{"do": TO_B}]
     assert run_once(scenario).passed is True
     failures = check(as_scenario(scenario), **options).failing
-    assert list(failures) == [f"settings: App: {REVERTS} on B ({ROLLED_BACK})"]
+    assert list(map(str, failures)) == [f"settings: App: {REVERTS} on B ({ROLLED_BACK})"]
 
 
 @pytest.mark.parametrize(
@@ -165,7 +165,7 @@ def test_a_check_finds_a_backup_that_is_taken_before_the_restore(options):
         *steps, registry=OUTDATED, until="3min", timing={"checkpoint_restore": {"between": ["1s", "9s"]}}
     )
     failures = check(as_scenario(scenario), **options).failing
-    assert list(failures) == [f"settings: App: {REVERTS} on B (outdated-backup)"]
+    assert list(map(str, failures)) == [f"settings: App: {REVERTS} on B (outdated-backup)"]
 
 
 @pytest.mark.parametrize(("seconds", "lost"), [(0, [REVERTS]), (60, [])], ids=["not flushed", "flushed"])

@@ -6,7 +6,6 @@ import pytest
 
 import failsim
 from failsim.judge.failures.expectations import Failure, Subject
-from failsim.judge.failures.uncertainty import get_failure_subject
 from failsim.judge.outages import Obstacle, ObstacleKind, reasons, timeline
 from failsim.judge.outages.obstacles import explain_obstacles
 from failsim.judge.outages.parts import Part, Phrase
@@ -131,9 +130,9 @@ def test_renaming_a_node_changes_no_other_word():
     assert str(part.rename({"owner": "B"}, {})).endswith("(B is not a possible owner of owner)")
 
 
-def test_a_line_keeps_the_key_of_its_failure():
-    line = pickle.loads(pickle.dumps(str(Failure(Subject.WRITES, "web: port", "expected kept, found lost"))))
-    assert get_failure_subject(line) == "writes: web: port"
+def test_a_failure_keeps_its_key_in_a_worker():
+    failure = pickle.loads(pickle.dumps(Failure(Subject.WRITES, "web: port", "expected kept, found lost")))
+    assert failure.key == "writes: web: port"
 
 
 SQL_KEY = r"HKLM\SOFTWARE\Microsoft\Microsoft SQL Server\MSSQL15.MSSQLSERVER\MSSQLServer"

@@ -2,7 +2,7 @@
 
 from failsim.history.account import Entry, Location, Status
 from failsim.judge.failures.expectations import Failure, Subject
-from failsim.judge.failures.stored_failures import format_failure_briefly
+from failsim.judge.failures.stored_failures import format_failure_briefly, read_line
 from failsim.judge.failures.uncertainty import CERTAIN, Fact, Finding, Summary, compare, find_deciding_facts
 from failsim.judge.loss_windows.loss_window import LossWindow, WindowKind
 from failsim.judge.outages.parts import separate_faults
@@ -67,10 +67,10 @@ def test_loss_picture(kind, length, accepted, text):
 
 
 def summary(*failures, left=(), **fates):
-    lost = [str(Failure(Subject.WRITES, label, fate)) for label, fate in fates.items() if fate != "kept"]
+    lost = [Failure(Subject.WRITES, label, fate) for label, fate in fates.items() if fate != "kept"]
     findings = {label: Finding(fate, fate == "kept", text=f"set {label}") for label, fate in fates.items()}
     passed = None if left else not (lost or failures)
-    return Summary(passed, (*lost, *failures), findings, left)
+    return Summary(passed, (*lost, *map(read_line, failures)), findings, left)
 
 
 @table(

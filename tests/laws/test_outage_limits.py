@@ -41,7 +41,7 @@ def test_a_run_and_a_check_agree(steps, limits, failure):
     scenario = ROLE.steps(*steps).expect(roles={"Role": limits})
     for result in scenario.run(), check_expectations(scenario):
         assert result.passed is (failure is None)
-        assert list(result.failure_lines) == ([f"roles: Role: expected {failure}"] if failure else [])
+        assert list(result.failures) == ([f"roles: Role: expected {failure}"] if failure else [])
 
 
 def test_each_outage_must_meet_its_limit_with_slow_durations():

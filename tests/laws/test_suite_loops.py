@@ -45,7 +45,7 @@ def write_out(step, names, owners):
 
 def observe(scenario):
     result = run_once(scenario)
-    return result.passed, result.failure_lines, result.availability.to_json(), len(scenario.steps)
+    return result.passed, result.failure_records, result.availability.to_json(), len(scenario.steps)
 
 
 @pytest.mark.sampled(one_in=5)

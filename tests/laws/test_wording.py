@@ -16,7 +16,6 @@ import pytest
 from click.testing import CliRunner, Result
 
 from failsim.cli import main
-from failsim.judge.failures import stored_failures
 from failsim.routes import known_failures
 from tests.library import FILES
 from tests.playground.own_player import list_clusters
@@ -52,7 +51,6 @@ def compare_wordings(decide: Callable[[], object]):
         scramble_notes(patch)
         patch.setattr("failsim.judge.failures.failure.word_reason", lambda _: ("zz", "zz"))
         patch.setattr("failsim.judge.failures.failure.word_line", lambda _: "zz")
-        patch.setattr(stored_failures, "_read_line", lambda line: pytest.fail(f"{line!r} has lost its record"))
         assert decide() == decided, "the wording has changed a result"
     return decided
 
@@ -91,7 +89,8 @@ def test_each_kind_of_failure(kind):
     draft, names = FAILING[kind]
     path = save(draft)
     assert (
-        compare_wordings(lambda: list(map(known_failures.name_failure, draft.run().as_strict().failure_lines))) == names
+        compare_wordings(lambda: list(map(known_failures.name_failure, draft.run().as_strict().failure_records)))
+        == names
     )
     for command in ("run", CHECK, SWEEP):
         assert compare_wordings(partial(decide_file, f"{command} --strict", path))[0] == 1
@@ -166,7 +165,9 @@ def test_the_suite_of_a_larger_cluster(path):
 
 @pytest.mark.slow
 def test_a_planted_parse_of_a_loss_is_noticed(monkeypatch):
-    monkeypatch.setattr(import_module("failsim.explore.check"), "may_be_unavoidable", lambda line: "(unsaved)" in line)
+    monkeypatch.setattr(
+        import_module("failsim.explore.check"), "may_be_unavoidable", lambda line: "(unsaved)" in str(line)
+    )
     with pytest.raises(AssertionError, match="the wording has changed"):
         test_a_tolerated_loss("1s", 0)
 
@@ -174,6 +175,6 @@ def test_a_planted_parse_of_a_loss_is_noticed(monkeypatch):
 @pytest.mark.slow
 def test_a_planted_parse_of_an_expected_failure_is_noticed(monkeypatch):
     generate_suite(WEAK_CLUSTERS["no witness"].to_yaml())
-    monkeypatch.setattr(known_failures, "name_failure", lambda line: line.partition(": expected ")[0])
+    monkeypatch.setattr(known_failures, "name_failure", lambda line: str(line).partition(": expected ")[0])
     with pytest.raises(AssertionError, match="the wording has changed"):
         compare_wordings(partial(decide_suite, "", "scenarios"))

@@ -72,7 +72,7 @@ def test_a_warning_has_advice_only_if_nothing_else_fails(node, is_advised, is_st
     run = run_once(scenario(PLAIN, steps, f"roles: {{App: {{node: {node}}}}}"))
     run = run.as_strict() if is_strict else run
     summary = summarize_run(run)
-    text = " ".join((*summary.failures, *summary.list_notes(), summary.next_step, junit([run]).decode()))
+    text = " ".join((*map(str, summary.failures), *summary.list_notes(), summary.next_step, junit([run]).decode()))
     assert "ERROR_CLUSTER_NODE_NOT_PAUSED" in text
     for hint in ("fails: true", "accept_warnings", "Check the target"):
         assert (hint in text) is is_advised
@@ -81,7 +81,7 @@ def test_a_warning_has_advice_only_if_nothing_else_fails(node, is_advised, is_st
 def test_the_state_of_a_role_in_a_step_is_quoted_as_written():
     steps = "{do: Stop-ClusterGroup App}, {expect: {roles: {App: {state: Online}}}}"
     (failure,) = summarize(PLAIN, steps, "").failures
-    assert failure.startswith("step 2: roles: App: expected Online, but for Disk found Offline")
+    assert str(failure).startswith("step 2: roles: App: expected Online, but for Disk found Offline")
 
 
 def test_a_site_threshold_that_is_set_is_not_advised():

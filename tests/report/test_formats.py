@@ -124,7 +124,7 @@ expect:
     verdict = run_once(failsim.loads(text + wrong))
     found = etree.fromstring(junit([verdict]))
     messages = [line for case in found.iter("failure") for line in str(case.get("message")).split("; ")]
-    assert sorted(messages) == sorted(describe_failure(verdict, line) for line in verdict.failure_lines)
+    assert sorted(messages) == sorted(describe_failure(verdict, line) for line in verdict.failure_records)
     assert len(found.findall(".//failure")) == 6
 
 

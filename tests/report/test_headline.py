@@ -23,7 +23,7 @@ LOGGED = "the event log has event ID"
 )
 def test_the_role_and_the_trigger_belong_to_the_failure(steps, expect, what):
     run = run_once(scenario(PLAIN, steps, expect))
-    assert build_headline(run, run.failure_lines).what == what
+    assert build_headline(run, run.failure_records).what == what
 
 
 def test_the_first_cause_is_that_of_the_role_in_the_headline():

@@ -104,7 +104,7 @@ def test_searches_and_junit_give_the_cause_and_the_fix():
 
 def test_a_role_is_quoted_as_written_and_is_not_found_where_it_does_not_run():
     failures = summarize(PLAIN, "{do: Stop-ClusterGroup App}", "roles: {App: {node: B, state: Online}}").failures
-    assert set(failures) == {
+    assert set(map(str, failures)) == {
         "roles: App: expected on B, found it down, owned by A",
         "roles: App: expected Online, but for Disk found Offline",
     }

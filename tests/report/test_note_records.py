@@ -48,7 +48,7 @@ def test_errors_are_merged_and_only_the_last_warning_has_the_advice(word):
 @pytest.mark.usefixtures("word")
 def test_the_summary_of_a_search_keeps_the_records_out_of_its_json():
     checked = failsim.check(APP.steps(REJECTED, REJECTED).load()).held_to(Standard.EXPECTATIONS)
-    document = add_summary(checked.to_json(), checked.scenario, result=checked)
+    document = add_summary(checked.to_json(), checked, checked.scenario)
     shown = get_summary(document).select_notes().values()
     assert [note.parts.advice for note in shown if note.is_warning] == ["", REJECTED_STEP_ADVICE]
     assert "'record'" not in str(document)

@@ -61,7 +61,7 @@ def test_the_line_to_add_is_code_in_a_page_a_notebook_and_markdown():
 
 def test_the_headline_of_an_unexpected_loss_names_the_value():
     result = run(LOSS)
-    headline = build_headline(result, result.failure_lines)
+    headline = build_headline(result, result.failure_records)
     assert headline.what == "Port = 81 is lost, because it was set while Till was offline"
 
 

@@ -127,7 +127,7 @@ def test_a_known_loss_hides_no_later_write_of_its_line() -> None:
     script = f"Stop-ClusterResource R\n{edits}\nStart-ClusterResource R"
     cluster = CLUSTER.replace("{Port: 80}", "{Port: 80}, 'HKLM\\SOFTWARE\\Other': {Port: 80}")
     checked = run(script, cluster, disturbed=False, failures=None, tolerate=None).check
-    assert ["offline-edit" in line for line in checked.failing] == [True]
+    assert ["offline-edit" in str(failure) for failure in checked.failing] == [True]
     assert list(_find_new(checked, {(Location(2), "offline-edit")})) == [(Location(2), "unprotected")]
 
 

@@ -38,7 +38,7 @@ def test_rollback_without_the_checkpoint_works() -> None:
     assert verdict.resources["App"]["state"] == "Online"
     # A handler that is late finds the role on the other node.
     [failure] = failsim.check(load_case(script, FAILS)).failing
-    assert "line 4: expected kept or superseded, found stranded" in failure
+    assert "line 4: expected kept or superseded, found stranded" in str(failure)
 
 
 @pytest.mark.parametrize("start", ["Start-ClusterGroup Role", "Start-Service AppSvc"])

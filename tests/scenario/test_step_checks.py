@@ -85,7 +85,7 @@ def test_a_step_that_the_run_cuts_off_fails(steps):
 def test_a_role_at_the_end(step, expect, failures):
     result = run_once(scenario(step, more=f"expect: {{{expect}}}"))
     assert list(result.failures) == [f"resources: {failure}" for failure in failures]
-    assert Verdict(from_lines(to_lines(result.history))).unmet_lines == result.failures
+    assert Verdict(from_lines(to_lines(result.history))).unmet == result.failure_records
 
 
 @pytest.mark.parametrize("more", ["", "expect: {changes: survive}"])

@@ -36,8 +36,7 @@ from failsim.files.csv_text import to_csv
 from failsim.history.fates import all_survive
 from failsim.json_types import Document, JsonObject
 from failsim.judge.failures.failure import Subject
-from failsim.judge.failures.stored_failures import get_failure
-from failsim.judge.result import Standard, decide, exit_code
+from failsim.judge.result import Standard, combine_results, decide, exit_code
 from failsim.judge.shown_failures import state_failure
 from failsim.judge.wording import format_count
 from failsim.limits.time_limit import Limits, check_within
@@ -50,10 +49,12 @@ from failsim.report.console.progress import progress_bar, search_progress
 from failsim.report.console.summary import show_summary
 from failsim.report.console.sweep_result import show_sweep
 from failsim.report.console.terminal import console, print_paragraph
+from failsim.report.expected_failure import MarkedResult, name_timings
 from failsim.report.page import exploration
 from failsim.report.result_summary import add_summary, get_summary
-from failsim.results import replay_failures, to_document
+from failsim.results import replay_failures
 from failsim.routes.known_failures import doubt_excuse, find_excuse
+from failsim.routes.tests import excuse_search
 from failsim.scenario.discovery import NOTHING_TESTED, has_events
 from failsim.scenario.model import Fault, Scenario
 from failsim.syntax.sequences import distinct
@@ -92,7 +93,7 @@ def sweep(
     verbose: bool,
     as_json: bool,
     **settings: Any,
-) -> int:
+) -> MarkedResult:
     """Run a scenario with many random timings and count the outcomes.
 
     Each seed picks the times in 'between:' ranges, the order of simultaneous events, and the faults under 'may:'. The
@@ -127,7 +128,7 @@ def sweep(
         fail(str(error))
     except KeyboardInterrupt:
         print_stderr(f"{found.file}: interrupted after {done:,} of {seeds:,} runs; {advice}")
-        return 130
+        raise SystemExit(130) from None
 
     document = results.summarize(result)
     if page is not None:
@@ -135,12 +136,13 @@ def sweep(
     if csv is not None:
         write(csv, to_csv(list_sweep_rows(document)), outputs.SWEEP_TABLE)
     click.get_current_context().meta.setdefault(SWEEPS, {})[found.variant] = document
+    marked = MarkedResult(result.passed, excuse_search(result))
     if as_json:
         print_result(document)
-    elif not show_briefly(found, document):
-        tokens = [share.replay for share in result.failed.values()]
+    elif not show_briefly(found, document, marked):
+        tokens = [share.replay for share in result.failing.values()]
         show_sweep(document, tokens, found.expect, console(), verbose=verbose)
-    return exit_code(result.passed)
+    return marked
 
 
 @options.command(
@@ -174,7 +176,7 @@ def blame(
         echo_json(documents)
     else:
         show_blame(verdict, documents, console(), verbose=verbose)
-    unfixed = [label for label, fix in fixes.items() if fix is None]
+    unfixed: list[object] = [label for label, fix in fixes.items() if fix is None]
     unfixed += verdict.uncertainty.cases.more_failures if verdict.uncertainty.cases else ()
     return exit_code(decide(failures=[*unfixed, *find_masked_writes(verdict)], doubts=verdict.unresolved))
 
@@ -228,7 +230,7 @@ def check(
     figure: str | None,
     verbose: bool,
     as_json: bool,
-) -> int:
+) -> MarkedResult:
     """Check a scenario against every possible timing.
 
     Covers every time in each 'between:' range to the microsecond, every order of simultaneous events, and the faults
@@ -276,12 +278,13 @@ def check(
     result = _apply_standard(result, strict)
     drawing = _apply_standard(drawing, strict)
     outcomes = [outcome for outcome in (result, drawing) if outcome is not None]
-    doubt = result is not None and find_excuse(found, result.failure_lines) and doubt_excuse(found, result.unfinished)
     with exit_on_run_error(found):
-        document = _to_json(found, outcomes)
+        document = _to_json(outcomes)
+        marked = _mark(outcomes)
+    doubt = result is not None and marked.is_expected_failure and doubt_excuse(found, result.unfinished)
     if as_json:
         print_result(document)
-    elif doubt or not show_briefly(found, document, if_passed=not (verbose or windows)):
+    elif doubt or not show_briefly(found, document, marked, if_passed=not (verbose or windows)):
         _show(found, document, drawing, verbose=verbose)
     if page is not None and result is not None:
         _write_page(page, document, found, document.get("map") or _map_failing_times(result, limits))
@@ -291,25 +294,35 @@ def check(
         _write_picture(figure, result, limits, at_most)
     if doubt and not stopped:
         print_stderr(f"{found.file}: INCONCLUSIVE: {doubt}")
-        return exit_code(None)
-    return _conclude(found, outcomes, is_last=not (windows or found.has_open_cases or is_one_of_several()))
+        return MarkedResult(None)
+    _exit_if_interrupted(found, outcomes, is_last=not (windows or found.has_open_cases or is_one_of_several()))
+    return marked
+
+
+def _mark(outcomes: list[Check | LossMap]) -> MarkedResult:
+    first = outcomes[0]
+    passed = combine_results(*(outcome.passed for outcome in outcomes))
+    if isinstance(first, Check):
+        timings = name_timings(is_complete=first.complete, is_sampled=first.sampled)
+        return MarkedResult(passed, excuse_search(first), timings)
+    timings = name_timings(is_complete=first.complete, is_sampled=False)
+    return MarkedResult(passed, find_excuse(first.scenario, first.failure_records), timings)
 
 
 def _apply_standard[Result: (Check, LossMap)](outcome: Result | None, strict: bool) -> Result | None:
     return None if outcome is None else outcome.held_to(Standard.choose(strict=strict))
 
 
-def _conclude(scenario: Scenario, outcomes: list[Check | LossMap], *, is_last: bool) -> int:
-    """Say whether Ctrl-C has stopped a search, and return the exit code. `is_last`: no other search was to follow."""
+def _exit_if_interrupted(scenario: Scenario, outcomes: list[Check | LossMap], *, is_last: bool) -> None:
+    """Say whether Ctrl-C has stopped a search. `is_last`: no other search was to follow."""
     first = outcomes[0]
     # After a complete search, Ctrl-C stops only the work on details.
     if is_last and first.interrupted and first.complete:
         print_stderr(f"{scenario.file}: interrupted after the search was complete; some details may be missing")
-        return exit_code(first.passed)
+        return
     for outcome in outcomes:
         if outcome.interrupted:
-            return report_interrupted(scenario.file, outcome)
-    return exit_code(*(outcome.passed for outcome in outcomes))
+            raise SystemExit(report_interrupted(scenario.file, outcome))
 
 
 def search_all(
@@ -361,7 +374,7 @@ def _announce(checked: Check) -> None:
         answer = (
             "every timing meets the expectations"
             if checked.passed
-            else f"FAIL: {state_failure(checked.failure_lines[0])}"
+            else f"FAIL: {state_failure(checked.failure_records[0])}"
         )
         print_stderr(f"{checked.scenario.file}: {answer}. Looking for details; press Ctrl-C to skip them.")
 
@@ -427,7 +440,7 @@ def _write_map_figure(name: str, drawing: LossMap) -> None:
 def _map_failing_times(checked: Check, limits: Limits) -> JsonObject | None:
     """Map the times at which a write fails, for a page without --map. None unless the whole map is cheap."""
     # Only a search of all timings gives exact windows, and the map repeats that search.
-    of_writes = (each.windows for line, each in checked.failing.items() if get_failure(line).subject is Subject.WRITES)
+    of_writes = (each.windows for failure, each in checked.failing.items() if failure.subject is Subject.WRITES)
     windows = next(of_writes, ())
     if not windows or checked.interrupted or checked.picture:
         return None
@@ -435,15 +448,15 @@ def _map_failing_times(checked: Check, limits: Limits) -> JsonObject | None:
     return drawing.to_json() if drawing.complete else None
 
 
-def _to_json(scenario: Scenario, outcomes: list[Check | LossMap]) -> JsonObject:
+def _to_json(outcomes: list[Check | LossMap]) -> JsonObject:
     """Return the document of a check, a map, or both. Its summary is about both, like the exit code."""
     first = outcomes[0]
     last = outcomes[-1]
-    document = to_document(first) | ({} if last is first else {"map": to_document(last)})
+    document = first.to_json() | ({} if last is first else {"map": last.to_json()})
     is_map_worse = exit_code(first.passed, last.passed) != exit_code(first.passed)
-    worse = {key: document["map"][key] for key in ("passed", "failures", "left") if is_map_worse}
+    worse = {"left": document["map"]["left"]} if is_map_worse else {}
     failing = replay_failures(first) if isinstance(first, Check) else ()
-    summarized = add_summary(document | worse, scenario, first.deciding, failing, last if is_map_worse else first)
+    summarized = add_summary(document | worse, last if is_map_worse else first, first.scenario, failing)
     summarized.update(document)
     return summarized
 
@@ -456,7 +469,7 @@ def _show(scenario: Scenario, document: JsonObject, drawing: LossMap | None, *, 
         drawing = None  # the check shows the picture
     if drawing is not None and drawing.parts:
         cells = drawing.cells(max(20, min(60, out.width - 4)), 24)
-        drawn = document if "regions" in document else to_document(drawing)
+        drawn = document if "regions" in document else add_summary(drawing.to_json(), drawing, scenario)
         show_map(drawn, cells, expect, out, overlapping=drawing.overlapping)
     if "regions" in document:
         show_summary(get_summary(document), out, verbose=verbose)

@@ -83,7 +83,8 @@ def live(
         simulated = api.run(loaded, check=False, **settings)
         uncertainty = simulated.uncertainty
         if uncertainty.cases:  # the case that the simulator shows need not be the one that ran
-            failed = *map(str, simulated.failed), *uncertainty.cases.more_failures
+            own = Verdict(done.history).unmet
+            failed = tuple(failure for failure in simulated.unmet if failure not in own)
             uncertainty = replace(uncertainty, cases=replace(uncertainty.cases, more_failures=failed))
     verdict = Verdict(done.history, file=loaded.file, uncertainty=uncertainty)
     if list_own_limits(loaded):

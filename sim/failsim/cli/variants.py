@@ -17,14 +17,13 @@ from failsim.files.writer import check_file
 from failsim.json_types import Document
 from failsim.judge.result import exit_code
 from failsim.limits.time_limit import Limits
-from failsim.report.console.scenario_result import show_batch_result, show_brief_result, show_shared_notes
-from failsim.report.console.summary import show_expected_failure, show_mark
+from failsim.report.console.scenario_result import show_brief_result, show_shared_notes
+from failsim.report.console.summary import show_expected_failure, show_last_line, show_mark
 from failsim.report.console.sweep_result import show_uptime_table
 from failsim.report.console.terminal import console, print_paragraph
-from failsim.report.expected_failure import MarkedResult, combine_marked, count_marks, count_results, name_timings
+from failsim.report.expected_failure import MarkedResult, combine_marked, conclude_batch, count_results
 from failsim.report.last_line import join_clauses
 from failsim.report.result_summary import Summary, get_summary
-from failsim.routes.known_failures import find_excuse
 from failsim.scenario.model import Scenario
 
 _DOCUMENTS = "failsim.variant_documents"
@@ -33,19 +32,11 @@ SWEEPS = "failsim.variant_sweeps"
 STARTED = "failsim.started"
 """The key of the time at which the command began. All of its scenarios share one time limit."""
 _BRIEF = "failsim.brief_summaries"
-_RESULT = "failsim.result"
 _FILE_KINDS = {"page": outputs.PAGE, "csv": outputs.SWEEP_TABLE, "figure": outputs.FIGURE}
-_PASSED = {exit_code(passed): passed for passed in (True, False, None)}
-
-
-def _keep_result(document: Document) -> None:
-    """A command returns only its exit code, but whether a failure is expected depends on what has failed."""
-    click.get_current_context().meta[_RESULT] = document
 
 
 def print_result(document: Mapping[str, object]) -> None:
     """Print a command's JSON, or keep it for the list of all variants."""
-    _keep_result(document)
     documents = click.get_current_context().meta.get(_DOCUMENTS)
     if documents is None:
         echo_json(document)
@@ -57,11 +48,9 @@ def is_one_of_several() -> bool:
     return _DOCUMENTS in click.get_current_context().meta
 
 
-def show_briefly(scenario: Scenario, document: Document, *, if_passed: bool = False) -> bool:
+def show_briefly(scenario: Scenario, document: Document, result: MarkedResult, *, if_passed: bool = False) -> bool:
     """Among several scenarios, give an expected failure one line, and optionally a pass. Else return False."""
     summary = get_summary(document)
-    _keep_result(document)
-    result = MarkedResult(summary.passed, find_excuse(scenario, document["failures"]))
     if is_brief := result.is_expected_failure and is_one_of_several():
         show_expected_failure(console(), result, scenario.file, [summary.reason.removesuffix(".")])
     elif is_brief := bool(if_passed and summary.passed and is_one_of_several() and not scenario.variant):
@@ -70,18 +59,11 @@ def show_briefly(scenario: Scenario, document: Document, *, if_passed: bool = Fa
     return is_brief
 
 
-def each_variant(command: Callable[..., int]) -> Callable[..., int]:
+def each_variant(command: Callable[..., MarkedResult]) -> Callable[..., int]:
     """Decorate a command that takes a loaded scenario, and prints its JSON with `print_result`."""
 
     def run_one(scenario: Scenario, options: dict[str, Any]) -> MarkedResult:
-        code = command(scenario, **options)
-        if code not in _PASSED:  # interrupted
-            raise SystemExit(code)
-        document = click.get_current_context().meta.pop(_RESULT, {})
-        result = MarkedResult(_PASSED[code], find_excuse(scenario, document.get("failures", ())))
-        if "complete" in document and result.counted:
-            timings = name_timings(is_complete=document.get("complete"), is_sampled="sampled" in document)
-            result = result._replace(timings=timings)
+        result = command(scenario, **options)
         if result.passed or not is_one_of_several():
             show_mark(console(stderr=options["as_json"]), result)
         return result
@@ -131,9 +113,8 @@ def each_variant(command: Callable[..., int]) -> Callable[..., int]:
                 if file not in brief:
                     print_paragraph(out, f"{file}: {result.word}", hang=4)
             noun = "variant" if is_matrix else "scenario"
-            worst, *_ = count_results(results.values(), noun, "could not be fully checked")
-            clauses = join_clauses(worst, *count_marks(results.values()))
-            show_batch_result(out, results.values(), clauses, batch.invalid)
+            clauses = join_clauses(*count_results(results.values(), noun))
+            show_last_line(out, *conclude_batch(results.values(), clauses, batch.invalid))
         return batch.error_code if batch.invalid else exit_code(combine_marked(results.values()))
 
     return run_all

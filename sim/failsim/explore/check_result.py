@@ -30,7 +30,6 @@ from failsim.explore.runs.job import Timing
 from failsim.explore.runs.outcome import placeholders_to_json
 from failsim.explore.runs.rerun import share_default_run
 from failsim.explore.search_result import SearchResult
-from failsim.history.account import Entries
 from failsim.history.fates import Fate
 from failsim.history.notes import (
     ScenarioNote,
@@ -43,7 +42,7 @@ from failsim.history.notes import (
 from failsim.history.questions import Question
 from failsim.history.temporary import TemporaryChange
 from failsim.json_types import Frozen, JsonObject
-from failsim.judge.failures.stored_failures import get_failure
+from failsim.judge.failures.failure import Failure
 from failsim.judge.failures.uncertainty import CERTAIN, Uncertainty
 from failsim.judge.findings.warnings import list_unchecked_losses, list_unused_answers
 from failsim.judge.loss_picture import LossPicture
@@ -131,7 +130,7 @@ class Check(SearchResult, kw_only=True):
     anomalies: dict[str, CheckedOutcome]
     """The problems of whole runs, such as a start with stale data, by kind."""
 
-    failing: dict[str, CheckedOutcome]
+    failing: dict[Failure, CheckedOutcome]
     """Each failure that occurs on all clusters that the scenario allows, with an example."""
 
     unfinished: tuple[str, ...] = ()
@@ -139,12 +138,6 @@ class Check(SearchResult, kw_only=True):
 
     fault_notes: ScenarioNotes = ()
     """The warnings about faults that have no effect in the default run."""
-
-    not_reached: Entries = ()
-    """The commands that no schedule reaches."""
-
-    assumptions: Entries = ()
-    """The assumptions of all schedules."""
 
     uncertainty: Uncertainty = CERTAIN
     """How the result differs on the other clusters that the scenario allows."""
@@ -298,7 +291,7 @@ class Check(SearchResult, kw_only=True):
         if not (self.finds_no_failure and changed.expect.stated and is_small and is_same_release):
             return None
         other = self._check_briefly(share_default_run(changed), 4 * REPEATED_TIMINGS)
-        if failures := (*other.failing, *other.held_to(Standard.FINDINGS).warning_lines):
+        if failures := (*other.failing, *other.held_to(Standard.FINDINGS).warning_failures):
             return f"in some timings {state_failure(failures[0])}"
         return "" if other.passed and changed.tolerate is None else None  # a single run tolerates no loss
 
@@ -313,25 +306,25 @@ class Check(SearchResult, kw_only=True):
         return not (self.left or self.sampled)
 
     @property
-    def unmet_lines(self) -> tuple[str, ...]:
-        lines = []
-        for line in self.failing:
-            when = self.describe_when(line)
-            lines.append(str(replace(get_failure(line), condition=when and f", {when}")))
+    def unmet(self) -> tuple[Failure, ...]:
+        failures = []
+        for failure in self.failing:
+            when = self.describe_when(failure)
+            failures.append(replace(failure, condition=when and f", {when}"))
         if self.uncertainty.cases:
-            lines += self.uncertainty.cases.more_failures
-        return tuple(lines)
+            failures += self.uncertainty.cases.more_failures
+        return tuple(failures)
 
-    def always_fails(self, line: str) -> bool:
+    def always_fails(self, failure: Failure) -> bool:
         """Whether every timing has this failure of `failing`."""
-        return self.complete and self.failing[line].schedules == self.schedules
+        return self.complete and self.failing[failure].schedules == self.schedules
 
-    def describe_when(self, line: str) -> str:
+    def describe_when(self, failure: Failure) -> str:
         """Say when a failure of `failing` occurs. A count would read as odds, but schedules are not equally likely."""
-        outcome = self.failing[line]
+        outcome = self.failing[failure]
         if outcome.condition or not outcome.schedules:
             return outcome.condition
-        if self.always_fails(line):
+        if self.always_fails(failure):
             return "in every timing" if self.schedules > 1 else ""
         return describe_example(outcome.departures)
 

@@ -7,7 +7,7 @@ from msgspec.structs import replace
 
 from failsim.checkpoint.policy import Policy
 from failsim.history.account import Entries
-from failsim.history.notes import ScenarioNote, ScenarioNotes
+from failsim.history.notes import ScenarioNote, ScenarioNotes, merge_notes
 from failsim.json_types import Frozen
 from failsim.judge.conclusion import ScenarioResult
 from failsim.judge.result import Standard
@@ -26,6 +26,12 @@ class SearchResult(Frozen, ScenarioResult, kw_only=True, dict=True):
     unresolved: Entries = ()
     """The commands that could not be analyzed in some run."""
 
+    not_reached: Entries = ()
+    """The commands that no run reaches, if the search can tell."""
+
+    assumptions: Entries = ()
+    """The assumptions about single commands in any run."""
+
     run_warnings: ScenarioNotes = ()
     """The failed steps of all runs, and the other warnings of examples."""
 
@@ -34,6 +40,11 @@ class SearchResult(Frozen, ScenarioResult, kw_only=True, dict=True):
 
     standard: Standard = Standard.EXPECTATIONS
     """What counts against this result."""
+
+    @property
+    def scenario_notes(self) -> ScenarioNotes:
+        """The notes about the scenario, and the assumptions that any run uses."""
+        return merge_notes(*self.scenario.notes, *self.assumed_settings)
 
     @property
     def undecided(self) -> tuple[str, ...]:

@@ -66,7 +66,7 @@ from failsim.explore.sampling.uptime import (
     warn_of_few_outages,
 )
 from failsim.explore.search_result import SearchResult
-from failsim.history.account import Entries, Entry, Status
+from failsim.history.account import Entry, Status
 from failsim.history.events import AnyEvent
 from failsim.history.facts import facts_digest
 from failsim.history.notes import (
@@ -82,8 +82,7 @@ from failsim.history.notes import (
     select_warnings,
 )
 from failsim.json_types import Frozen, JsonObject
-from failsim.judge.failures.failure import Failure, word_line
-from failsim.judge.failures.stored_failures import get_failure
+from failsim.judge.failures.failure import Failure
 from failsim.judge.findings.warnings import list_unchecked_losses
 from failsim.judge.loss_windows.loss_window import (
     LossWindow,
@@ -102,7 +101,7 @@ from failsim.scenario.times import UNITS
 from failsim.simulated.run import default_end_time
 from failsim.stored.sweeps import describe_release, find_changed_seed, normalize_wording
 from failsim.stored.tokens import list_digests
-from failsim.syntax.sequences import distinct
+from failsim.syntax.sequences import distinct, without_keys
 
 BATCH = 5_000
 """History events per batch: about 0.2 s of work, so an interruption loses little and waits are short."""
@@ -225,19 +224,17 @@ class Sweep(SearchResult, kw_only=True):
     `outdated`: the figures are those of stored runs that no longer repeat. `left` says so, and there are no tokens.
     `unlabeled`: the changes of steps without a label that do not survive.
     `loss_windows`: as for a check, if the scenario has `tolerate`.
-    `failing`: the runs that have each failure, without the tolerated losses. `failed`: the same by record.
+    `failing`: the runs that have each failure, without the tolerated losses.
     """
 
     seeds: int
     guided: bool = False
     writes: dict[str, SweptWrites]
     anomalies: dict[str, Share]
-    failing: dict[str, Share]
-    failed: dict[Failure, Share] = {}
+    failing: dict[Failure, Share]
     availability: SweptAvailability = SweptAvailability(0, {}, {})
     folder_note: str = ""
     outdated: bool = False
-    assumptions: Entries = ()
     unlabeled: dict[str, Share] = {}
     loss_windows: tuple[LossWindow, ...] = ()
 
@@ -289,12 +286,12 @@ class Sweep(SearchResult, kw_only=True):
         return list(read_examples(changed, tokens))
 
     @property
-    def unmet_lines(self) -> tuple[str, ...]:
-        lines = []
-        for failure, share in self.failed.items():
+    def unmet(self) -> tuple[Failure, ...]:
+        failures = []
+        for failure, share in self.failing.items():
             runs = f" (in {share.count:,} of {share.runs:,} runs, first with seed {share.first_seed})"
-            lines.append(str(replace(failure, condition=runs)))
-        return tuple(lines)
+            failures.append(replace(failure, condition=runs))
+        return tuple(failures)
 
     @property
     def found_warnings(self) -> ScenarioNotes:
@@ -384,14 +381,6 @@ class Sweep(SearchResult, kw_only=True):
         return {str(name): share.to_json(estimated=not self.guided) for name, share in shares.items()}
 
 
-def _by_text(failed: dict[Failure, Share]) -> dict[str, Share]:
-    return {word_line(failure): share for failure, share in failed.items()}
-
-
-def _by_record(failing: dict[str, Share]) -> dict[Failure, Share]:
-    return {get_failure(line): share for line, share in failing.items()}
-
-
 def sweep(
     scenario: Scenario,
     *,
@@ -450,7 +439,7 @@ def _without_tolerated(swept: Sweep) -> Sweep:
     """Remove the failures that a check tolerates. A sample of runs cannot show how long a window is."""
     scenario = swept.scenario
     is_asked = scenario.tolerate is not None and scenario.has_single_disturbance
-    if not (is_asked and any(may_be_unavoidable(str(failure)) for failure in swept.failed)):
+    if not (is_asked and any(map(may_be_unavoidable, swept.failing))):
         return swept
 
     untimed = replace(scenario, expect=replace(scenario.expect, roles={}, quorum=None))
@@ -460,8 +449,7 @@ def _without_tolerated(swept: Sweep) -> Sweep:
         return replace(swept, left=(*swept.left, reason))
 
     tolerated = list_accepted_failures(checked.loss_windows)
-    failed = {failure: share for failure, share in swept.failed.items() if str(failure) not in tolerated}
-    return replace(swept, failing=_by_text(failed), failed=failed, loss_windows=checked.loss_windows)
+    return replace(swept, failing=without_keys(swept.failing, tolerated), loss_windows=checked.loss_windows)
 
 
 def _make_header(work: SweepJob, first_history: Sequence[AnyEvent]) -> JournalHeader:
@@ -542,7 +530,7 @@ def _summarize(work: SweepJob, seeds: int, batches: list[SeedBatch], *, outdated
             raise SweepError(f"seed {seed} gave a different result when it was run again; {hint}")
         return Share(count=0, runs=seeds, first_seed=seed, replay=make_token(seed))
 
-    def count_by(aspect: OutcomeValues) -> dict[str, Share]:
+    def count_by[Value](aspect: OutcomeValues[Value]) -> dict[Value, Share]:
         """Count the runs for each value of an aspect, with the first one as the example."""
         return {
             value: replace(rerun_first_seed(group[0]), count=sum(len(seeds_of[outcome]) for outcome in group))
@@ -557,7 +545,6 @@ def _summarize(work: SweepJob, seeds: int, batches: list[SeedBatch], *, outdated
     labels = distinct(label for outcome in outcomes for label, _, _ in outcome.writes)
     entries = _collect_entries(work, batches, seeds)
     unresolved = {entry: seed for entry, seed in entries.items() if entry.status is Status.UNRESOLVED}
-    failed = _by_record(count_by(lambda outcome: outcome.failures))
     return Sweep(
         scenario=work.scenario,
         seeds=seeds,
@@ -567,8 +554,7 @@ def _summarize(work: SweepJob, seeds: int, batches: list[SeedBatch], *, outdated
             for label in labels
         },
         anomalies=count_by(lambda outcome: outcome.anomalies),
-        failing=_by_text(failed),
-        failed=failed,
+        failing=count_by(lambda outcome: outcome.failures),
         left=tuple(f"{describe_unresolved(entry)}, first with seed {seed}" for entry, seed in unresolved.items()),
         unresolved=tuple(unresolved),
         assumptions=tuple(entry for entry in entries if entry not in unresolved),

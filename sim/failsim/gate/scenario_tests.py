@@ -66,14 +66,14 @@ def build_outcome(scenario: Scenario, result: ReportedRun, settings: RunSettings
         warnings=tuple(warnings),
         assumed=tuple(note.key for note in result.deciding),
     )
-    if is_improved or can_accept(scenario, result.failure_lines):
+    if is_improved or can_accept(scenario, result.failure_records):
         outcome = replace(outcome, accept=format_accept_command(cluster, settings.budget))
     if marked.passed is not False:
         doubt = f"{summary.reason} {summary.next_step}".rstrip()
         return replace(outcome, problem=next(map(use_step_keys, summary.unresolved), doubt))
     return replace(
         outcome,
-        problem=build_headline(result, result.failure_lines).what.removesuffix("."),
+        problem=build_headline(result, result.failure_records).what.removesuffix("."),
         cause="".join(summary.causes[:1]),
         costs=tuple(_list_costs(scenario, result)),
         is_record=bool(scenario.problems),
@@ -82,7 +82,7 @@ def build_outcome(scenario: Scenario, result: ReportedRun, settings: RunSettings
 
 def _list_costs(scenario: Scenario, result: ReportedRun) -> Iterator[Cost]:
     """Yield each role that is down for longer than the test allows, unless its table expects that."""
-    known = [line for line in result.failure_lines if name_failure(line) in scenario.known_failures]
+    known = [each for each in result.failure_records if name_failure(each) in scenario.known_failures]
     for name, role in result.availability.roles.items():
         if fails_anyway(name, known):
             continue
@@ -121,7 +121,7 @@ def explain_result(result: ReportedRun) -> list[str]:
     if result.is_other_timing or result.begin.seed is not None or result.has_overrides:
         hint = f"To repeat this run: failsim replay {result.replay}"
     advice = filter(None, (summary.next_step, result.suggest_accepting(), hint))
-    lines = [*explain_failures(result, result.failure_lines), *unresolved, ""]
+    lines = [*explain_failures(result, result.failure_records), *unresolved, ""]
     if result.check is not None and (picture := result.check.picture):
         table = (f"    {line}" for line in picture.format_table())
         lines += map(

@@ -161,7 +161,7 @@ def _run_test(test: _Test, forms: Collection[ReportFormat], settings: RunSetting
             result = judge_test(scenario, test.part, settings, limits, log_long_check(file))
             # Another timing may fail in a way that is not expected, and a lack of time can itself cause a warning.
             has_failed = bool(result.failures) and not (
-                (settings.strict and result.warning_lines) or result.expected_failure
+                (settings.strict and result.warning_failures) or result.expected_failure
             )
             is_settled = has_failed or not (settings.unchecked or (not result.passed and limits.search_timeout()))
             doubt = result.doubt_excuse()

@@ -29,6 +29,7 @@ from failsim.explore.samples import Samples
 from failsim.gate.suite_parts import find_test_part, runs_agree
 from failsim.gate.suite_proofs import Verification
 from failsim.history.events import ResourceState
+from failsim.judge.failures.failure import Failure
 from failsim.judge.failures.stored_failures import fails_anyway, name_failure
 from failsim.judge.outages import Outage
 from failsim.judge.verdict import Verdict
@@ -87,16 +88,16 @@ class Measurement(NamedTuple):
     """The result of measuring a test. A role that never recovers has no `limits`.
 
     `longest`: each role's longest outage in the runs that its limits are for.
-    `failures`: the lines with which `--strict` fails.
-    `timing_failures`: further lines, which only other timings have. `undecided`: why the test is inconclusive.
+    `failures`: those with which `--strict` fails.
+    `timing_failures`: further ones, which only other timings have. `undecided`: why the test is inconclusive.
     `failed_run`: the first run that fails, which can have another timing or owner.
     `runs`: the runs with the stated owners.
     """
 
     limits: dict[str, RoleLimits]
     longest: dict[str, Outage]
-    failures: tuple[str, ...]
-    timing_failures: tuple[str, ...]
+    failures: tuple[Failure, ...]
+    timing_failures: tuple[Failure, ...]
     undecided: tuple[str, ...]
     failed_run: Verdict | None
     runs: Sequence[Verdict]
@@ -168,19 +169,19 @@ def _measure(test: Test, whole: Scenario, scenario: Scenario, found: Verificatio
     delay = 0 if test.name.name in _ONLY_ONE_ROLE else queue_time(whole.cluster, part)
     longest: dict[str, Outage] = {}
     for name in test.limited:
-        covered = [each for each in runs if not fails_anyway(name, each.failure_lines)]
+        covered = [each for each in runs if not fails_anyway(name, each.failure_records)]
         if outages := [outage for each in covered for outage in each.outages[name]]:
             longest[name] = max(outages, key=lambda outage: outage.length)
         if any(each.availability.roles[name].serves_clients for each in covered):
             limits[name] = _compute_limits(name, covered, delay, _count_moves(test, part))
 
-    lines = distinct((*(line for each in timings for line in each.failure_lines), *found.warnings))
-    known = set(map(name_failure, result.failure_lines))
+    failures = distinct((*(failure for each in timings for failure in each.failure_records), *found.warnings))
+    known = set(map(name_failure, result.failure_records))
     return Measurement(
         limits,
         longest,
-        result.failure_lines,
-        tuple(line for line in lines if name_failure(line) not in known),
+        result.failure_records,
+        tuple(each for each in failures if name_failure(each) not in known),
         () if result.failures else tuple(result.reasons),
         next((each for each in runs if each.failures), None),
         timings,
@@ -268,7 +269,7 @@ def _restarts_in_vain(result: Verdict, roles: Iterable[str]) -> bool:
         each.resource for each in result.history if isinstance(each, ResourceState) and each.state == "Failed"
     )
     is_loop = max(failures.values(), default=0) > _RESTART_LOOP
-    return is_loop and all(fails_anyway(role, result.failure_lines) for role in roles)
+    return is_loop and all(fails_anyway(role, result.failure_records) for role in roles)
 
 
 def _run_slowest(scenario: Scenario) -> RunResult:

@@ -12,6 +12,7 @@ from msgspec.structs import replace
 from failsim.driver.core.budget import DEFAULT_BUDGET, use_budget
 from failsim.explore.runs.token import decode_token
 from failsim.gate.suite_parts import judge_test, share_results
+from failsim.judge.failures.failure import Failure
 from failsim.judge.failures.stored_failures import name_failure
 from failsim.limits.time_limit import Limits
 from failsim.routes.tests import ReportedRun, RunSettings
@@ -25,13 +26,13 @@ class Verification(NamedTuple):
 
     `is_sampled`: a proof exceeds the limit of work, and a row may accept a sample instead.
     `failures`: the names of all its failures, if a proof shows them.
-    `timings` and `warnings`: the runs and the lines with which it fails unexpectedly.
+    `timings` and `warnings`: the runs and the warnings with which it fails unexpectedly.
     """
 
     is_sampled: bool = False
     failures: frozenset[str] | None = None
     timings: tuple[Choices, ...] = ()
-    warnings: tuple[str, ...] = ()
+    warnings: tuple[Failure, ...] = ()
 
 
 def verify_tests(tests: Sequence[Scenario], files: set[str], budget: int) -> dict[str, Verification]:
@@ -63,7 +64,7 @@ def _summarize(test: Scenario, result: ReportedRun) -> Verification:
     is_proved = check is not None and check.complete
     found = Verification(
         is_sampled=check is not None and check.sampled and test.only_detects_changes,
-        failures=frozenset(map(name_failure, result.all_failure_lines)) if is_proved else None,
+        failures=frozenset(map(name_failure, result.all_failure_records)) if is_proved else None,
     )
     if result.expected_failure or not result.failures:
         return found
@@ -71,4 +72,4 @@ def _summarize(test: Scenario, result: ReportedRun) -> Verification:
     tokens = [result.replay, *(() if check is None else (each.replay for each in check.failing.values()))]
     timings = tuple(dict(decode_token(token, test).choices) for token in tokens)
     # A warning can be about an objective, which no row may excuse.
-    return found._replace(timings=timings, warnings=result.warning_lines if test.only_detects_changes else ())
+    return found._replace(timings=timings, warnings=result.warning_failures if test.only_detects_changes else ())

@@ -354,11 +354,11 @@ class SuiteUpdate:
 
     def _compare_failures(self, test: Test, scenario: Scenario, rows: TestRows, result: Measurement) -> Collection[str]:
         """A failure is expected unasked only with its role's first rows. Later, it can be the harm of a change."""
-        found = {name_failure(line): line for line in (*result.timing_failures, *result.failures)}
+        found = {name_failure(each): each for each in (*result.timing_failures, *result.failures)}
         is_later = test.role in self._earlier_roles
-        for name, line in found.items():
+        for name, failure in found.items():
             if name not in rows.known_failures and (not is_later or scenario.file in self._acceptable):
-                reason = explain_failure(line, result)
+                reason = explain_failure(failure, result)
                 row = Row(test.role, Kind.FAILS, test.item, name).with_reason("" if reason == name else reason)
                 self._change(None, row, f"{test.item} fails ({name})", role=test.role, is_loss=is_later)
         return set(found)
@@ -493,7 +493,7 @@ class SuiteUpdate:
 
 def _find_worst(role: str, kind: Kind, result: Measurement) -> int:
     """Return the role's longest outage or total, in the runs that its limits are for."""
-    runs = (each for each in result.runs if not fails_anyway(role, each.failure_lines))
+    runs = (each for each in result.runs if not fails_anyway(role, each.failure_records))
     totals = [each.availability.roles[role].downtime for each in runs if kind is Kind.TEST]
     return max([result.longest[role].length, *totals])
 

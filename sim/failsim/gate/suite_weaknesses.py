@@ -9,7 +9,7 @@ from failsim.gate.suite_limits import LONG_OUTAGE, Measurement
 from failsim.history.events import EventLog
 from failsim.history.notes import summarize_names
 from failsim.judge.failures.failure import Failure, Subject
-from failsim.judge.failures.stored_failures import get_failure, name_failure
+from failsim.judge.failures.stored_failures import name_failure
 from failsim.judge.outages import Outage, OutageCause
 from failsim.judge.outages.parts import Part, Phrase
 from failsim.judge.verdict import Verdict
@@ -62,9 +62,9 @@ def _explain_failures(test: Test, result: Measurement) -> Iterator[Weakness]:
         run for run in result.runs if any(each.subject in (Subject.ROLES, Subject.QUORUM) for each in run.failed)
     )
     run = next(harmful, result.failed_run)
-    lines = (*result.failures, *result.timing_failures)
-    condition = "" if lines or run is None else " if a role starts on another node"
-    failures = list(map(get_failure, lines if lines or run is None else run.failure_lines))
+    stated = (*result.failures, *result.timing_failures)
+    condition = "" if stated or run is None else " if a role starts on another node"
+    failures = stated if stated or run is None else run.failure_records
     cause = "" if run is None else next(iter(list_causes(run)), "")
     subjects = {subject for each in failures for subject in each.topic[:1]}
 
@@ -115,19 +115,19 @@ def _list_stale_copies(run: Verdict, test: TestName) -> Iterator[Weakness]:
                 yield Weakness(f"cannot start where storage {part.resource} is {part.text}", "", "", role, test)
 
 
-def explain_failure(line: str, result: Measurement) -> str:
-    """Describe the worst outage in the first run with this failure. The line itself may be about a mere symptom."""
-    name = name_failure(line)
-    text = str(line)
-    run = next((each for each in result.runs if name in map(name_failure, each.failure_lines)), None)
-    match get_failure(line).topic:
+def explain_failure(failure: Failure, result: Measurement) -> str:
+    """Describe the worst outage in the first run with this failure. The failure may be about a mere symptom."""
+    name = name_failure(failure)
+    text = str(failure)
+    run = next((each for each in result.runs if name in map(name_failure, each.failure_records)), None)
+    match failure.topic:
         case (Subject.QUORUM,) if run is not None and run.availability.quorum_losses:
             text = run.availability.quorum_losses[0].reason
         case (Subject.ROLES, role) if run is not None and (outages := run.availability.roles[role].outages):
             worst = max(outages, key=lambda each: (each.end is None, each.length))
             effect = "is still down at the end" if worst.end is None else f"is down for {format_elapsed(worst.length)}"
             is_short = worst.end is not None and worst.length <= LONG_OUTAGE
-            text = f"{role} {effect}: {worst.reason}" + (f"; {line}" if is_short else "")
+            text = f"{role} {effect}: {worst.reason}" + (f"; {failure}" if is_short else "")
     return text if name in map(name_failure, result.failures) else f"only with some timings: {text}"
 
 

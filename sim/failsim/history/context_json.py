@@ -32,6 +32,12 @@ _REASON = "$reason"
 """The key that marks an object as a `Reason`. Any text field can hold one."""
 
 
+class SavedAsText:
+    """A record of which a history stores only `str()`."""
+
+    __slots__ = ()
+
+
 class Deferred[T]:
     """A finding that costs more runs, so it is made only when something reads or saves it."""
 
@@ -72,7 +78,7 @@ def _encode(value: object, file_names: Mapping[str, str]) -> object:
             shown = {name: str(each) if isinstance(each, Location) else each for name, each in value.arguments.items()}
             arguments = {name: each for name, each in shown.items() if isinstance(each, str | int)}
             return {_REASON: _encode((str(value), value.remedy, value.code, value.kind, arguments), file_names)}
-        case str() | KeyPath():
+        case str() | KeyPath() | SavedAsText():
             text = str(value)
             for path, file_name in file_names.items():
                 text = text.replace(path, file_name)

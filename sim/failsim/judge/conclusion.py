@@ -6,7 +6,7 @@ from typing import TYPE_CHECKING
 from failsim.history.account import TICKET_SENTENCE, Entries
 from failsim.history.notes import ScenarioNote, ScenarioNotes
 from failsim.json_types import Frozen
-from failsim.judge.failures.failure import fail_warnings
+from failsim.judge.failures.failure import Failure, fail_warnings
 from failsim.judge.result import Result, Standard, decide
 from failsim.syntax.note_wording import Weight
 from failsim.syntax.sequences import distinct
@@ -15,11 +15,11 @@ from failsim.syntax.sequences import distinct
 class Conclusion(Frozen, kw_only=True):
     """What decides a result.
 
-    `failures`: a line for each, which has its record (`FailureLine`). `unresolved`: what was not analyzed or searched.
+    `failures`: a record for each, or the text of a finding. `unresolved`: what was not analyzed or searched.
     `doubts`: the warnings and assumptions that rule out a pass. They are sought only if nothing else does.
     """
 
-    failures: tuple[str, ...] = ()
+    failures: tuple[Failure | str, ...] = ()
     unresolved: tuple[str, ...] = ()
     doubts: ScenarioNotes = ()
 
@@ -62,10 +62,24 @@ class ScenarioResult(Concluded):
     standard: Standard
     """What counts against this result."""
 
-    if TYPE_CHECKING:  # a field of a search, and a property of a run
+    if TYPE_CHECKING:  # each is a field of some results, and a property of others
 
         @property
         def unresolved(self) -> Entries: ...
+
+        @property
+        def not_reached(self) -> Entries: ...
+
+        @property
+        def assumptions(self) -> Entries: ...
+
+        @property
+        def scenario_notes(self) -> ScenarioNotes: ...
+
+    @property
+    def deciding(self) -> ScenarioNotes:
+        """The assumed settings whose alternative changes the result. A history alone cannot tell."""
+        return ()
 
     @property
     def only_detects_changes(self) -> bool:
@@ -73,8 +87,8 @@ class ScenarioResult(Concluded):
         return False
 
     @property
-    def unmet_lines(self) -> tuple[str, ...]:
-        """A line for each way in which a stated expectation fails."""
+    def unmet(self) -> tuple[Failure, ...]:
+        """A record for each way in which a stated expectation fails."""
         raise NotImplementedError
 
     @property
@@ -115,37 +129,37 @@ class ScenarioResult(Concluded):
                 return self.all_warnings
 
     @property
-    def warning_lines(self) -> tuple[str, ...]:
+    def warning_failures(self) -> tuple[Failure, ...]:
         """The failure that each of `failing_warnings` is."""
         warnings = self.failing_warnings
         if not warnings:
             return ()
-        return fail_warnings(warnings, advice=self.standard is Standard.STRICT and not self.unmet_lines)
+        return fail_warnings(warnings, advice=self.standard is Standard.STRICT and not self.unmet)
 
     @property
-    def failure_lines(self) -> tuple[str, ...]:
-        """`failures` with their records (`FailureLine`). Some serializers accept only the plain `failures`."""
-        return distinct((*self.unmet_lines, *self.warning_lines))
+    def failure_records(self) -> tuple[Failure, ...]:
+        """The records of `failures`."""
+        return distinct((*self.unmet, *self.warning_failures))
 
     @property
     def failures(self) -> tuple[str, ...]:
         """A line for each expectation that is not met, and for each loss or problem that nothing expects."""
-        return tuple(map(str, self.failure_lines))
+        return tuple(map(str, self.failure_records))
 
     @property
     def meets_expectations(self) -> Result:
         """The result if only the stated expectations count."""
-        return decide(failures=self.unmet_lines, doubts=self.undecided)
+        return decide(failures=self.unmet, doubts=self.undecided)
 
     @property
     def passed(self) -> Result:
         """True for a pass, False for a failure, and None if the result is inconclusive. `reasons` says why."""
-        return False if self.failure_lines else super().passed  # a search asks this of many failing runs
+        return False if self.failure_records else super().passed  # a search asks this of many failing runs
 
     @property
     def conclusion(self) -> Conclusion:
         """The failures, the unresolved parts and the doubts that decide `passed`."""
-        failures = self.failure_lines
+        failures = self.failure_records
         if failures or self.undecided or self.standard is Standard.EXPECTATIONS or self.only_detects_changes:
             return Conclusion(failures=failures, unresolved=self.undecided)
         return Conclusion(doubts=_select_doubts(self.all_warnings) or _select_doubts(self.list_tested_assumptions()))

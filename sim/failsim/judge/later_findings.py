@@ -1,6 +1,7 @@
 """The findings about a run that are made after its end, mostly from other runs. Its history keeps them too."""
 
 from collections.abc import Sequence
+from typing import Any
 
 from msgspec import ValidationError
 from msgspec.structs import replace
@@ -12,6 +13,7 @@ from failsim.history.ledger import NO_CONTEXT, HistoryError, get_context
 from failsim.history.notes import ScenarioNotes
 from failsim.history.run_facts import Annotation, Noted
 from failsim.json_types import Frozen
+from failsim.judge.failures.stored_failures import read_line
 from failsim.judge.failures.uncertainty import CERTAIN, Uncertainty
 from failsim.judge.outages.estimate import NO_ESTIMATE, Estimate
 
@@ -61,6 +63,15 @@ def read_findings(history: Sequence[AnyEvent]) -> LaterFindings:
     """Return the findings that a history has. Raises `HistoryError`."""
     context = get_context(history) or NO_CONTEXT
     try:
-        return convert_record(context.findings or NO_FINDINGS, LaterFindings)
+        return convert_record(_read_failures(context.findings or NO_FINDINGS), LaterFindings)
     except ValidationError as error:
         raise HistoryError(f"the 'end' event has invalid findings: {error}") from None
+
+
+def _read_failures(findings: Any) -> Any:
+    """A saved history has the failures of other cases as text."""
+    match findings:
+        case {"uncertainty": {"cases": {"more_failures": list(lines)} as cases} as uncertainty}:
+            failures = [read_line(line) if isinstance(line, str) else line for line in lines]
+            return {**findings, "uncertainty": {**uncertainty, "cases": {**cases, "more_failures": failures}}}
+    return findings

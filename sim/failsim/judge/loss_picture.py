@@ -16,8 +16,7 @@ from msgspec.structs import replace
 
 from failsim.history.fates import Fate
 from failsim.json_types import Document, Frozen, JsonObject
-from failsim.judge.failures.failure import Subject
-from failsim.judge.failures.stored_failures import get_failure
+from failsim.judge.failures.failure import Failure, Subject
 from failsim.judge.wording import format_elapsed
 from failsim.syntax.reprs import make_repr
 
@@ -176,13 +175,10 @@ def format_cell(cell: Cell) -> str:
     return " or ".join(cell).replace(Fate.LOST, "LOST").replace(Fate.STRANDED, "STRANDED")
 
 
-def list_explained(picture: LossPicture, failures: Iterable[str]) -> list[str]:
+def list_explained(picture: LossPicture, failures: Iterable[Failure]) -> list[Failure]:
     """Return the failures of the steps whose fates the picture shows, if it describes a loss."""
     labels = {*picture.labels, *(row.label for row in picture.rows if row.label)} if picture.window else ()
-    records = ((line, get_failure(line)) for line in failures)
-    return [
-        line for line, each in records if each.subject in (Subject.WRITES, Subject.COMMANDS) and each.name in labels
-    ]
+    return [each for each in failures if each.subject in (Subject.WRITES, Subject.COMMANDS) and each.name in labels]
 
 
 def read_picture(document: Document) -> LossPicture | None:

@@ -9,11 +9,11 @@ from failsim.history.expect import Expect
 from failsim.history.fates import Fate
 from failsim.judge.failures.failure import Failure, Subject
 from failsim.judge.failures.failure_wording import Found, Wanted
-from failsim.judge.failures.stored_failures import get_failure
 from failsim.judge.fates.explain import explain_briefly
 from failsim.judge.verdict import Verdict
 from failsim.judge.wording import convert_long_times, format_count, format_duration, format_elapsed
 from failsim.judge.write_verdicts import WriteVerdict
+from failsim.syntax.sequences import group_by
 
 _FATES = {
     Fate.STRANDED: "is stranded and will be lost",
@@ -22,13 +22,8 @@ _FATES = {
 }
 
 
-def name_misplaced_role(failure: str, expect: Expect, role_of: Mapping[str, str]) -> str:
-    """Name the role whose `node` or `state` is expected at the end, instead of only one of its resources."""
-    record = get_failure(failure)
-    return failure if record.step else str(_name_subject(record, expect, role_of))
-
-
-def _name_subject(failure: Failure, expect: Expect, role_of: Mapping[str, str]) -> Failure:
+def name_subject(failure: Failure, expect: Expect, role_of: Mapping[str, str]) -> Failure:
+    """Name the role whose `node` or `state` is expected, instead of only one of its resources."""
     if failure.subject is Subject.EVENTS and failure.expected:
         return failure.with_facts(expected=tuple(map(_label_ids, failure.expected)), found=_label_ids(failure.found))
     if failure.topic[:1] != (Subject.RESOURCES,):
@@ -52,40 +47,38 @@ def _label_ids(ids: str) -> str:
     return f"event {'ID' if ids.isdigit() else 'IDs'} {ids}" if ids[:1].isdigit() else ids
 
 
-def word_failure(verdict: Verdict, line: str) -> str:
-    """As `name_misplaced_role`. Also, a role that runs nowhere is not "found on" the node that owns it."""
-    failure = next((get_failure(own) for own in verdict.failure_lines if own == line), None) or get_failure(line)
+def word_failure(verdict: Verdict, failure: Failure) -> Failure:
+    """As `name_subject`. Also, a role that runs nowhere is not "found on" the node that owns it."""
+    is_own = any(failure == each.shared for each in verdict.failed)
     role_of = {name: resource.group for name, resource in verdict.begin.resources.items()}
     of_steps = verdict.monitor.run_setup.step_expectations
     expect = of_steps.get(failure.step) if failure.step else verdict.begin.expect
     if expect:
-        failure = _name_subject(failure, expect, role_of)
+        failure = name_subject(failure, expect, role_of)
 
-    if failure.finding is Found.OWNER and failure.topic[0] == Subject.ROLES and line in map(str, verdict.failed):
+    if failure.finding is Found.OWNER and failure.topic[0] == Subject.ROLES and is_own:
         at = verdict.ended_at if failure.at is None else failure.at
         outages = verdict.outages.get(failure.topic[1], ())
         if any(each.start <= at and (each.end is None or at < each.end) for each in outages):
             failure = failure.with_facts(finding=Found.OWNER_WHILE_DOWN)
-    return str(failure)
+    return failure
 
 
-def state_failure(line: str, verdict: Verdict | None = None, trigger: str = "") -> str:
+def state_failure(failure: Failure, verdict: Verdict | None = None, trigger: str = "") -> str:
     """Word a failure for a screen, without the last period.
 
     `verdict`: a run that has it, in which a write can be named by its value. `trigger`: what began its outage.
     """
-    failure = get_failure(line)
-    return _state_finding(replace(failure, condition=""), verdict, trigger) + state_timings(line)
+    return _state_finding(replace(failure, condition=""), verdict, trigger) + state_timings(failure)
 
 
-def describe_failure(verdict: Verdict, line: str) -> str:
+def describe_failure(verdict: Verdict, failure: Failure) -> str:
     """Word a failure of a run for a screen, as its expectation was written."""
-    return state_failure(word_failure(verdict, line), verdict)
+    return state_failure(word_failure(verdict, failure), verdict)
 
 
-def state_timings(line: str) -> str:
+def state_timings(failure: Failure) -> str:
     """The sentence that follows a failure of a search, and says which runs have it. Empty if that is not known."""
-    failure = get_failure(line)
     when = failure.when.removeprefix("which can happen ")
     certain = "This happens"
     possible = "This can happen"
@@ -185,16 +178,16 @@ def state_write(verdict: Verdict, write: WriteVerdict, suffix: str = "") -> str:
     return f"{write.name} {fate}{suffix}, because {because}"
 
 
-def merge_failures(failures: Iterable[str]) -> dict[int, str]:
-    """The failures to show, by index.
+def merge_failures(failures: Iterable[Failure]) -> tuple[Failure, ...]:
+    """The failures to show.
 
     Steps that did not complete in the same runs share the line of the first, as do the wrong owners of one role.
     """
-    alike: dict[object, dict[int, Failure]] = {}
-    for index, failure in enumerate(map(get_failure, failures)):
-        shared = {Found.UNFINISHED: failure.condition, Found.OWNER: failure.key}.get(failure.finding, failure)
-        alike.setdefault(shared, {})[index] = failure
-    return {min(group): str(_merge(*group.values())) for group in alike.values()}
+    return tuple(_merge(*group) for group in group_by(failures, _identify_alike).values())
+
+
+def _identify_alike(failure: Failure) -> object:
+    return {Found.UNFINISHED: failure.condition, Found.OWNER: failure.key}.get(failure.finding, failure)
 
 
 def _merge(first: Failure, *later: Failure) -> Failure:
@@ -207,7 +200,6 @@ def _merge(first: Failure, *later: Failure) -> Failure:
     return first.with_facts(expected=(step,), finding=Found.LATER_STEPS if later else first.finding, amount=len(later))
 
 
-def name_expectation(failure: str) -> str:
-    """Identify a line's expectation, however it fails. All anomalies or events count as one."""
-    record = get_failure(failure)
-    return record.subject if record.subject in (Subject.ANOMALIES, Subject.EVENTS) else record.key
+def name_expectation(failure: Failure) -> str:
+    """Identify the expectation, however it fails. All anomalies or events count as one."""
+    return failure.subject if failure.subject in (Subject.ANOMALIES, Subject.EVENTS) else failure.key

@@ -261,10 +261,10 @@ class Verdict(ScenarioResult):
         return {name: role.outages for name, role in self.availability.roles.items()}
 
     @property
-    def unmet_lines(self) -> tuple[str, ...]:
+    def unmet(self) -> tuple[Failure, ...]:
         cases = self.uncertainty.cases
         more = cases.more_failures if cases else ()
-        return distinct((*map(str, self.failed), *more))
+        return distinct((*(failure.shared for failure in self.failed), *more))
 
     @cached_property
     def failed(self) -> tuple[Failure, ...]:
@@ -284,7 +284,7 @@ class Verdict(ScenarioResult):
         return tuple(failure for failure in failed if self._is_certain(failure))
 
     def _is_certain(self, failure: Failure) -> bool:
-        return not self.omits_steps and self.uncertainty.is_certain(str(failure))
+        return not self.omits_steps and self.uncertainty.is_certain(failure)
 
     @property
     def all_warnings(self) -> ScenarioNotes:

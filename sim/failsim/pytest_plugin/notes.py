@@ -29,7 +29,7 @@ def list_properties(verdict: Verdict, *, verbose: bool = False) -> Iterator[tupl
 
     summary = summarize_run(verdict)
     file = verdict.file or verdict.begin.scenario
-    deciding = {"choices", *(note.key for note in getattr(verdict, "deciding", ()))}
+    deciding = {"choices", *(note.key for note in verdict.deciding)}
     yield from ((COUNTED, f"{file}: {note.text}") for note in summary.counted)
     if not verdict.passed:
         yield from ((RELEVANT, f"{file}: {line}") for line in summary.estimates)

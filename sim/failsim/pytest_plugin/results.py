@@ -20,7 +20,7 @@ from failsim.report.console.sweep_result import show_sweep
 from failsim.report.console.terminal import console, print_item
 from failsim.report.result_summary import add_summary, get_summary
 from failsim.report.survival.console import show_findings, show_survival
-from failsim.results import Check, LossMap, QuickCheck, Run, Sweep, summarize, to_document
+from failsim.results import Check, LossMap, QuickCheck, Run, Sweep, summarize
 from failsim.scenario.model import Fault
 from failsim.scripts.runbook.result import ProcedureResult
 
@@ -70,9 +70,9 @@ def _show(result: Result, out: Console) -> None:
             replay_run = partial(replay, scenario=scenario)
             show_check(summarize(result), replay_run, out, scenario.expect, has_commands=has_commands)
         case Sweep(scenario=scenario):
-            show_sweep(summarize(result), [share.replay for share in result.failed.values()], scenario.expect, out)
+            show_sweep(summarize(result), [share.replay for share in result.failing.values()], scenario.expect, out)
         case LossMap(scenario=scenario):
-            document = add_summary(to_document(result), scenario, result.deciding, result=result)
+            document = add_summary(result.to_json(), result, scenario)
             show_map(document, result.cells(60, 24), scenario.expect, out, overlapping=result.overlapping)
             show_summary(get_summary(document), out)
         case Survival():

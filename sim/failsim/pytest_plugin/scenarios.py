@@ -141,7 +141,7 @@ class ScenarioItem(FailsimItem):
             self.user_properties += [(NOTED, f"{result.file}: {marked.note}")] if marked.note else []
             return
         story = explain_result(result)
-        headline = story[0] if result.passed is None else build_headline(result, result.failure_lines).what
+        headline = story[0] if result.passed is None else build_headline(result, result.failure_records).what
         story = list(wrap_details(story, get_terminal_size().columns))
         if doubt := result.doubt_excuse():
             raise OutcomeError(f"inconclusive: {doubt}", story)

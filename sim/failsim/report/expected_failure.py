@@ -7,6 +7,7 @@ from collections import Counter
 from collections.abc import Collection, Sequence
 from typing import NamedTuple
 
+from failsim.history.notes import summarize_names
 from failsim.judge.result import Result, combine_results
 from failsim.judge.wording import RESULT_WORDS, format_count, join_with_and
 
@@ -55,25 +56,26 @@ def combine_marked(results: Collection[MarkedResult]) -> Result:
     return combine_results(*(result.counted for result in results))
 
 
-def count_results(
-    results: Collection[MarkedResult], noun: str = "scenario", undecided: str = "inconclusive"
-) -> list[str]:
+def conclude_batch(results: Collection[MarkedResult], summary: str, invalid: Collection[str]) -> tuple[Result, str]:
+    """Return the result of several files, and its summary. An invalid one prevents a pass."""
+    if not invalid:
+        return combine_marked(results), summary
+    summary += f" Not run because of errors: {summarize_names(list(invalid))}."
+    return combine_results(combine_marked(results), None), summary
+
+
+def count_results(results: Collection[MarkedResult], noun: str = "scenario") -> list[str]:
     """Return a clause for each kind of result, the worst first: `1 of 3 scenarios failed`, `2 passed`."""
     counts = Counter(result.passed for result in results if not result.is_expected_failure)
-    words = {False: "failed", None: undecided, True: "passed"}
+    words = {False: "failed", None: "inconclusive", True: "passed"}
+    expected = len(results) - counts.total()
     worst, *others = [result for result in words if counts[result]] or [True]
     return [
         f"{counts[worst]:,} of {format_count(len(results), noun)} {words[worst]}",
         *(f"{counts[result]:,} {words[result]}" for result in others),
-        *count_marks(results),
+        *([format_count(expected, "expected failure")] if expected else []),
+        *count_proofs([result.timings if result.counted else "" for result in results]),
     ]
-
-
-def count_marks(results: Collection[MarkedResult]) -> list[str]:
-    """Return the clauses that count the expected failures and the proofs, if there are any."""
-    expected = sum(result.is_expected_failure for result in results)
-    clauses = [format_count(expected, "expected failure")] if expected else []
-    return clauses + count_proofs([result.timings if result.counted else "" for result in results])
 
 
 def count_proofs(timings: Sequence[str]) -> list[str]:

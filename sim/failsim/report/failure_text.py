@@ -7,7 +7,7 @@ from collections import Counter
 from collections.abc import Collection, Iterator
 
 from failsim.history.fates import AnomalyKind
-from failsim.judge.failures.failure import Subject
+from failsim.judge.failures.failure import Failure, Subject
 from failsim.judge.failures.stored_failures import format_failure_briefly
 from failsim.judge.outages import Outage
 from failsim.judge.shown_failures import state_failure
@@ -28,16 +28,14 @@ AVAILABILITY_HEADING = "\navailability\n"
 """Starts the last section of a golden file. Files from older releases end before it."""
 
 
-def explain_failures(verdict: Verdict, failures: Collection[str]) -> Iterator[str]:
+def explain_failures(verdict: Verdict, failures: Collection[Failure]) -> Iterator[str]:
     """Yield the headline, its cause and the other failures. Then explain the named writes, or else all lost ones."""
     headline = build_headline(verdict, failures)
-    others = (state_failure(line, verdict) for line in headline.others)
+    others = (state_failure(failure, verdict) for failure in headline.others)
     yield from map(blank_unprintable, filter(None, (headline.what, headline.story, *list_causes(verdict), *others)))
     if not headline.story and any(failure.at is not None for failure in verdict.failed):
         yield from map(blank_unprintable, describe_availability(verdict.availability))
-    labels = {
-        failure.name for failure in verdict.failed if failure.subject is Subject.WRITES and str(failure) in failures
-    }
+    labels = {each.name for each in verdict.failed if each.subject is Subject.WRITES and each.shared in failures}
     named = [write for write in verdict.listed_writes if write.label in labels]
     for write in named or [write for write in verdict.listed_writes if not write.survives]:
         fix, commands = write.advised.format_simplest(write.fate)

@@ -6,7 +6,6 @@ from typing import NamedTuple
 from failsim.history.fates import LOSSES
 from failsim.history.notes import UNCHECKED_LOSS, ScenarioNote
 from failsim.judge.failures.failure import Failure, Subject
-from failsim.judge.failures.stored_failures import get_failure
 from failsim.judge.shown_failures import (
     find_failing_write,
     is_detail,
@@ -24,17 +23,17 @@ from failsim.report.picture.opening import find_opening
 class Headline(NamedTuple):
     """`what`: what happened and why, as a sentence without its period. `story`: the whole outage behind it.
 
-    `failure`: the line that `what` is about. `others`: the lines of the remaining failures.
+    `failure`: the one that `what` is about. `others`: the remaining ones.
     """
 
-    what: str = ""
-    story: str = ""
-    failure: str = ""
-    others: tuple[str, ...] = ()
+    what: str
+    story: str
+    failure: Failure
+    others: tuple[Failure, ...]
 
-    def list_untold(self, verdict: Verdict) -> list[str]:
+    def list_untold(self, verdict: Verdict) -> list[Failure]:
         """Return the other failures, except those that the story of a write explains."""
-        return [line for line in self.others if not _is_told(verdict, get_failure(line))]
+        return [failure for failure in self.others if not _is_told(verdict, failure)]
 
 
 def state_note(note: ScenarioNote) -> str:
@@ -51,20 +50,18 @@ def _find_unexpected_loss(verdict: Verdict) -> WriteVerdict | None:
     return next((write for write in losses if write.label not in verdict.begin.expect.writes), None)
 
 
-def build_headline(verdict: Verdict, failures: Collection[str]) -> Headline:
-    """Lead with the earliest of these failures, because the later ones often follow from it."""
-    lines = list(merge_failures(word_failure(verdict, line) for line in failures).values())
-    if not lines:
-        return Headline()
+def build_headline(verdict: Verdict, failures: Collection[Failure]) -> Headline:
+    """Lead with the earliest of these failures, because the later ones often follow from it. There must be one."""
+    shown = merge_failures(word_failure(verdict, failure) for failure in failures)
     opening = find_opening(verdict, failures)
-    first = opening.failure if opening.failure in lines else lines[0]
-    others = tuple(line for line in lines if line != first)
-    if get_failure(first).expected == (UNCHECKED_LOSS,) and (write := _find_unexpected_loss(verdict)):
-        return Headline(state_write(verdict, write), failure=first, others=others)
-    warning = dict(zip(verdict.warning_lines, verdict.failing_warnings, strict=True)).get(first)
+    first = next((failure for failure in shown if failure == opening.failure), shown[0])
+    others = tuple(failure for failure in shown if failure != first)
+    if first.expected == (UNCHECKED_LOSS,) and (write := _find_unexpected_loss(verdict)):
+        return Headline(state_write(verdict, write), "", first, others)
+    warning = dict(zip(verdict.warning_failures, verdict.failing_warnings, strict=True)).get(first)
     if warning and warning.parts.short:  # its details are listed as not analyzed
-        return Headline(state_note(warning).removesuffix("."), failure=first, others=others)
-    if first != opening.failure or get_failure(first).subject is Subject.WRITES:  # a write has a story of its own
-        return Headline(state_failure(first, verdict), failure=first, others=others)
-    role = f"{opening.roles[0]}: " if get_failure(first).subject is Subject.EVENTS and opening.roles else ""
+        return Headline(state_note(warning).removesuffix("."), "", first, others)
+    if first != opening.failure or first.subject is Subject.WRITES:  # a write has a story of its own
+        return Headline(state_failure(first, verdict), "", first, others)
+    role = f"{opening.roles[0]}: " if first.subject is Subject.EVENTS and opening.roles else ""
     return Headline(role + state_failure(first, verdict, opening.trigger), opening.why, first, others)

@@ -11,7 +11,6 @@ from collections.abc import Iterable, Sequence
 from xml.etree import ElementTree
 
 from failsim.judge.failures.failure import Failure, Subject
-from failsim.judge.failures.stored_failures import get_failure
 from failsim.judge.shown_failures import state_failure, word_failure
 from failsim.judge.verdict import Verdict
 from failsim.log_text import blank_unprintable
@@ -138,7 +137,7 @@ def build_suite(verdict: Verdict) -> ElementTree.Element:
     return suite
 
 
-def _cases(verdict: Verdict, unresolved: Iterable[str]) -> dict[str, list[str]]:
+def _cases(verdict: Verdict, unresolved: Iterable[str]) -> dict[str, list[Failure]]:
     """Return the failures of each test case. The first case checks that every step ran."""
     expect = verdict.begin.expect
     labels = (*expect.writes, *(verdict.writes.labels if expect.changes is not None else ()))
@@ -152,21 +151,22 @@ def _cases(verdict: Verdict, unresolved: Iterable[str]) -> dict[str, list[str]]:
     names += [str(Subject.EVENTS)] if expect.events is not None else []
     names += [str(Subject.ANOMALIES)] if expect.anomalies is not None else []
     names += [IN_STEPS] if expect.in_steps else []
-    cases: dict[str, list[str]] = {name: [] for name in (EVERY_STEP, *names)}
-    for failure in verdict.failed:
+    cases: dict[str, list[Failure]] = {name: [] for name in (EVERY_STEP, *names)}
+    own = [failure.shared for failure in verdict.failed]
+    for failure in own:
         name = f"{failure.subject}: {failure.name}" if failure.name else str(failure.subject)
         if failure.at is not None:
             name = IN_STEPS
-        elif (worded := word_failure(verdict, str(failure))) != str(failure):
-            name = ": ".join(get_failure(worded).heading)
-        cases[name if name in cases else EVERY_STEP].append(str(failure))
+        elif (worded := word_failure(verdict, failure)) != failure:
+            name = ": ".join(worded.heading)
+        cases[name if name in cases else EVERY_STEP].append(failure)
 
     # Other timings, or other cases of a script, can fail in ways that this run does not.
-    assigned = {*map(str, verdict.failed), *verdict.warning_lines}
-    cases[EVERY_STEP] += [line for line in verdict.failure_lines if line not in assigned]
-    cases[EVERY_STEP] += [str(Failure(Subject.STEPS, "", line)) for line in unresolved]
-    if verdict.warning_lines:
-        cases[NO_WARNINGS] = list(verdict.warning_lines)
+    assigned = {*own, *verdict.warning_failures}
+    cases[EVERY_STEP] += [failure for failure in verdict.failure_records if failure not in assigned]
+    cases[EVERY_STEP] += [Failure(Subject.STEPS, "", line) for line in unresolved]
+    if verdict.warning_failures:
+        cases[NO_WARNINGS] = list(verdict.warning_failures)
     return cases
 
 

@@ -32,7 +32,8 @@ from failsim.history.account import (
 from failsim.history.events import Command, Fault
 from failsim.history.fates import LOSSES, Fate
 from failsim.history.notes import ScenarioNote
-from failsim.judge.failures.stored_failures import get_failure
+from failsim.judge.conclusion import ScenarioResult
+from failsim.judge.failures.failure import Failure
 from failsim.judge.shown_failures import find_failing_write, is_detail, name_expectation, state_write
 from failsim.judge.verdict import Verdict
 from failsim.judge.wording import format_count, inflect
@@ -46,6 +47,8 @@ from failsim.report.picture.opening import describe_trigger
 from failsim.syntax.note_wording import Weight
 from failsim.syntax.sequences import distinct, has_instance
 from failsim.syntax.yaml_document import join_with_or
+
+UNCHECKED = "not every timing was checked"
 
 _COVERAGE = {ONE_TIMING: " Only one timing was tried.", SAMPLED: " Only a sample of timings was tried."}
 
@@ -62,44 +65,57 @@ _COUNTED_APART = (
 """The codes that have their own clause, and so do not count as lines that could not be analyzed."""
 
 
+def word_conclusion(
+    result: ScenarioResult,
+    before: Iterable[str] = (),
+    after: Iterable[str] = (),
+    *,
+    told: Iterable[ScenarioNote] = (),
+    gap: str = UNCHECKED,
+) -> str:
+    """The summary of a run or a search: its doubts, or else what counts against it, between the caller's clauses.
+
+    `told`: the failing warnings that those clauses state. `gap`: the clause for what is missing besides commands.
+    """
+    conclusion = result.conclusion
+    if conclusion.doubts:
+        return _state_doubts(conclusion.doubts)
+    clauses = [*before, *_describe_warnings(result.failing_warnings, told), *describe_unresolved(result.unresolved)]
+    if gap and not conclusion.failures and len(conclusion.unresolved) > len(result.unresolved):
+        clauses.append(gap)
+    return join_clauses(*clauses, *after)
+
+
 def summarize_scenario(verdict: Verdict) -> str:
     """The summary of one run of a scenario, such as `Port = 8080 is lost, as expected, because ...`"""
     if verdict.window:
         return verdict.window
-    conclusion = verdict.conclusion
-    if conclusion.doubts:
-        return state_doubts(conclusion.doubts)
     expect = verdict.begin.expect
-    clauses = []
-    if verdict.diverged is not None:
-        clauses.append("the run differs from the recorded one")
+    before = [] if verdict.diverged is None else ["the run differs from the recorded one"]
+    after: list[str] = []
 
-    unmet = verdict.unmet_lines
-    headline = build_headline(verdict, unmet)
+    unmet = verdict.unmet
     said = None
     if unmet:
-        clauses.append(headline.what)
-        said = find_failing_write(verdict, get_failure(headline.failure))
+        headline = build_headline(verdict, unmet)
+        before.append(headline.what)
+        said = find_failing_write(verdict, headline.failure)
         if count := count_expectations([headline.failure, *headline.list_untold(verdict)]) - 1:
-            clauses.append(f"{format_count(count, 'other expectation')} {inflect(count, 'is', 'are')} not met")
-    writes = list(describe_writes(verdict, said))
+            before.append(f"{format_count(count, 'other expectation')} {inflect(count, 'is', 'are')} not met")
     leads_with_loss = verdict.loss_warnings and not unmet
-    clauses += writes if leads_with_loss else []
-    clauses += describe_warnings(verdict.failing_warnings, told=(*verdict.loss_warnings, *verdict.outage_warnings))
-    clauses += describe_unresolved(verdict.unresolved)
-    if conclusion.unresolved and not (conclusion.failures or verdict.unresolved or verdict.diverged):
-        clauses.append("not every timing was checked")
-    clauses += [] if leads_with_loss else writes
+    (before if leads_with_loss else after).extend(describe_writes(verdict, said))
     has_problem = any(note.weight is Weight.FAILURE for note in verdict.failing_warnings)
     is_about_outages = (not verdict.writes or expect.roles) and not has_problem
     if not unmet and (is_about_outages or verdict.outage_warnings):
-        clauses.append(_describe_outages(verdict))
+        after.append(_describe_outages(verdict))
 
     if verdict.passed and (rejected := _count_rejected_commands(verdict)):
-        clauses.append(f"{format_count(rejected, 'command')} failed")
+        after.append(f"{format_count(rejected, 'command')} failed")
     if verdict.passed and expect.stated and not expect.writes and expect.changes is None:
-        clauses.append("every expectation is met")
-    return join_clauses(*clauses) + (_describe_coverage(verdict) if verdict.passed else "")
+        after.append("every expectation is met")
+    told = *verdict.loss_warnings, *verdict.outage_warnings
+    reason = word_conclusion(verdict, before, after, told=told, gap="" if verdict.diverged else UNCHECKED)
+    return reason + (_describe_coverage(verdict) if verdict.passed else "")
 
 
 def _describe_coverage(verdict: Verdict) -> str:
@@ -112,7 +128,7 @@ def _describe_coverage(verdict: Verdict) -> str:
     return " All other timings pass too." if check is not None and check.bounds["windows"] else ""
 
 
-def describe_warnings(failing: Iterable[ScenarioNote], told: Iterable[ScenarioNote] = ()) -> Iterator[str]:
+def _describe_warnings(failing: Iterable[ScenarioNote], told: Iterable[ScenarioNote]) -> Iterator[str]:
     """Yield the clauses for the warnings that fail a result. `told`: those of a kind that another clause states."""
     kinds = {(note.code, note.key) for note in told}
     untold = [note for note in failing if (note.code, note.key) not in kinds]
@@ -125,7 +141,7 @@ def describe_warnings(failing: Iterable[ScenarioNote], told: Iterable[ScenarioNo
         yield describe_failing_warnings(count)
 
 
-def state_doubts(doubts: Sequence[ScenarioNote]) -> str:
+def _state_doubts(doubts: Sequence[ScenarioNote]) -> str:
     """The summary of a result that only these doubts keep from passing."""
     first, *others = doubts
     more = f" There {inflect(len(others), 'is', 'are')} {format_count(len(others), 'other doubt')}." if others else ""
@@ -138,7 +154,7 @@ def _describe_outages(verdict: Verdict) -> str:
     return summarize_availability(verdict.availability, verdict.estimate) + (trigger and f" after {trigger}")
 
 
-def count_expectations(failures: Iterable[str]) -> int:
+def count_expectations(failures: Iterable[Failure]) -> int:
     """An expectation that fails in several ways counts once."""
     return len(set(map(name_expectation, failures)))
 
@@ -250,7 +266,7 @@ def describe_unresolved(entries: Iterable[Entry]) -> Iterator[str]:
     if UNNOTICED_FAULT in codes:
         yield "the run ends too early to confirm that quorum is kept"
     if FAILURE_RATES in codes:
-        yield "this run does not cover 'failure_rates'"
+        yield "this result does not cover 'failure_rates'"
     if SECOND_CLUSTER in codes:
         yield "the surviving side of a split brain is not simulated"
     if WITNESS_RESOURCE in codes:

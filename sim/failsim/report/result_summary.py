@@ -3,16 +3,17 @@
 Invariant: every note is either shown or counted. A warning is always shown, as is an assumption with a `brief`.
 """
 
-from collections.abc import Collection, Iterable, Iterator, Mapping, Sequence
+from collections.abc import Collection, Iterable, Iterator, Mapping, Sequence, Sized
 from itertools import islice
 from typing import Any, Self
 
-from msgspec import convert, to_builtins
+from msgspec import to_builtins
 from msgspec.structs import replace
 
 from failsim.declarations.client_waits import group_client_waits
 from failsim.history.account import (
-    Location,
+    Entry,
+    merge_sites,
 )
 from failsim.history.expect import Expect
 from failsim.history.notes import (
@@ -32,7 +33,7 @@ from failsim.json_types import Document, Frozen, JsonObject, encode_text
 from failsim.judge.conclusion import ScenarioResult
 from failsim.judge.failures.failure import Failure
 from failsim.judge.failures.failure_wording import Found, Wanted
-from failsim.judge.failures.stored_failures import get_failure
+from failsim.judge.failures.stored_failures import read_line
 from failsim.judge.findings.warnings import LOST_WRITE, REJECTED_STEP_ADVICE
 from failsim.judge.loss_picture import LossPicture, list_explained, read_picture
 from failsim.judge.outages.estimate import DowntimeRange
@@ -46,7 +47,7 @@ from failsim.judge.shown_failures import (
     describe_failure,
     find_failing_write,
     merge_failures,
-    name_misplaced_role,
+    name_subject,
     state_failure,
     state_timings,
     state_write,
@@ -59,16 +60,15 @@ from failsim.report.availability.document import get_availability, get_roles, re
 from failsim.report.entry_text import use_step_keys
 from failsim.report.headline import build_headline
 from failsim.report.last_line import (
+    UNCHECKED,
     count_expectations,
-    describe_warnings,
     get_run_result,
-    state_doubts,
     summarize_scenario,
+    word_conclusion,
 )
 from failsim.report.next_step import list_causes, suggest_next_step
 from failsim.report.search_reason import (
     describe_unexpected_loss,
-    explain_inconclusive,
     explain_pass,
     has_one_fate,
 )
@@ -76,7 +76,6 @@ from failsim.report.skipped_lines import merge_skipped
 from failsim.scenario.model import Scenario
 from failsim.syntax.note_wording import Label, NoteParts, Weight
 from failsim.syntax.reason import get_kind
-from failsim.syntax.reason_wording import WORDINGS
 from failsim.syntax.sequences import distinct
 
 NO_FAILURE = "NO FAILURE FOUND"
@@ -100,7 +99,7 @@ class Summary(Frozen):
 
     passed: bool | None = None
     reason: str = ""
-    failures: tuple[str, ...] = ()
+    failures: tuple[Failure, ...] = ()
     unresolved: tuple[str, ...] = ()
     warnings: ScenarioNotes = ()
     shown: ScenarioNotes = ()
@@ -178,7 +177,8 @@ class Summary(Frozen):
 
     def to_json(self) -> JsonObject:
         notes = {name: [note.to_json() for note in getattr(self, name)] for name in ("warnings", "shown", "counted")}
-        fields = (to_builtins(self, enc_hook=encode_text) | notes).items()
+        failures = {"failures": list(map(str, self.failures))}
+        fields = (to_builtins(replace(self, failures=()), enc_hook=encode_text) | notes | failures).items()
         shown = ((name, value) for name, value in fields if name not in ("background", "is_sweep"))
         return {name: list(value) if isinstance(value, tuple) else value for name, value in shown}
 
@@ -197,22 +197,6 @@ def _merge_rejections(warnings: Iterable[ScenarioNote]) -> list[ScenarioNote]:
     return merged
 
 
-def _qualify_pass(summary: Summary, expect: Expect | None, deciding: Collection[ScenarioNote]) -> Summary:
-    """Add to the reason for a pass what its reader must not overlook. Without `expect:`, a pass claims nothing."""
-    doubts = [format_count(len(deciding), "assumption")] if deciding else []
-    doubts += ["a detail that the scenario leaves open"] if any(note.key == "choices" for note in summary.shown) else []
-    clauses = [f"depends on {' and on '.join(doubts)}"] if doubts else []
-    if warnings := _merge_rejections(summary.warnings):
-        clauses.append(f"has {format_count(len(warnings), 'warning')}")
-    if not (summary.passed and clauses and expect and expect.stated):
-        return summary
-    return replace(summary, reason=f"{summary.reason} This pass {', and '.join(clauses)}.")
-
-
-def _has_loss(failing: Iterable[ScenarioNote]) -> bool:
-    return any(note.code in (UNCHECKED_LOSS, UNCHECKED_OUTAGE) for note in failing)
-
-
 def _explain_acceptance(failing: Iterable[ScenarioNote]) -> str:
     """Say how a scenario states that these failing warnings are intended. Empty if there are none."""
     failing = tuple(failing)
@@ -222,28 +206,35 @@ def _explain_acceptance(failing: Iterable[ScenarioNote]) -> str:
     return codes and f"If that is intended, add 'accept_warnings: [{codes}]' to the scenario or its cluster file."
 
 
-def _list_untold(failing: Sequence[ScenarioNote], lines: Sequence[str]) -> list[str]:
-    """Return the lines of the failing warnings that neither the last line nor the story of a write or outage has."""
-    is_told = [
-        note.code == UNCHECKED_OUTAGE or (note.code, note.key) == (UNCHECKED_LOSS, LOST_WRITE) for note in failing
-    ]
-    untold = [(note, line) for note, line, told in zip(failing, lines, is_told, strict=True) if not told]
-    stated = next((note for note, _ in untold if note.weight is Weight.FAILURE), None)
-    return [line for note, line in untold if note is not stated]
+def _list_untold(verdict: Verdict) -> list[Failure]:
+    """Return the failures that neither the last line nor the story of a write or outage has."""
+    unmet = verdict.unmet
+    warnings = {
+        failure: note
+        for failure, note in zip(verdict.warning_failures, verdict.failing_warnings, strict=True)
+        if note.code != UNCHECKED_OUTAGE and (note.code, note.key) != (UNCHECKED_LOSS, LOST_WRITE)
+    }
+    others = build_headline(verdict, unmet).list_untold(verdict) if unmet else []
+    return [*others, *_without_stated(warnings, warnings)]
 
 
-def _state_problems(lines: Iterable[str], runs: Sequence[Verdict]) -> tuple[str, ...]:
-    return tuple(begin_sentence(_state_problem(line, runs)) for line in lines)
+def _without_stated(failures: Iterable[Failure], warnings: Mapping[Failure, ScenarioNote]) -> list[Failure]:
+    """The last line states the first of these warnings that weighs as a failure."""
+    stated = next((failure for failure, note in warnings.items() if note.weight is Weight.FAILURE), None)
+    return [failure for failure in failures if failure != stated]
 
 
-def _state_problem(line: str, runs: Sequence[Verdict]) -> str:
+def _state_problems(failures: Iterable[Failure], runs: Sequence[Verdict]) -> tuple[str, ...]:
+    return tuple(begin_sentence(_state_problem(failure, runs)) for failure in failures)
+
+
+def _state_problem(failure: Failure, runs: Sequence[Verdict]) -> str:
     """A failure that stands for many runs does not say what was found, so an example does."""
-    failure = get_failure(line)
     run = _find_example(failure, runs)
     if run is None or failure.finding is not Found.NOTHING:
-        return state_failure(line, run)
+        return state_failure(failure, run)
     own = next(each for each in run.failed if each.key == failure.key)
-    return describe_failure(run, str(own)) + state_timings(line)
+    return describe_failure(run, own.shared) + state_timings(failure)
 
 
 def _find_example(failure: Failure, runs: Sequence[Verdict]) -> Verdict | None:
@@ -257,33 +248,49 @@ def is_specific(note: ScenarioNote) -> bool:
     return note.brief == note.text
 
 
-def _count_restart(note: ScenarioNote, kind: str) -> ScenarioNote:
-    """The length of a restart is only counted, because other lengths are tried."""
-    return replace(note.counted, key="timing.node_boot") if kind == _RESTART else note
+def _note_commands(entries: Iterable[Entry]) -> Iterator[ScenarioNote]:
+    """Yield the assumptions about commands. The length of a restart is only counted, as other lengths are tried."""
+    for entry, note in note_assumptions(entries).items():
+        yield replace(note.counted, key="timing.node_boot") if get_kind(entry.why) == _RESTART else note
 
 
-def _read_stored_kind(entry: Document) -> str:
-    """Read a stored format: in a JSON document, only its text tells a restart from the other assumptions."""
-    return _RESTART if entry["why"].endswith(WORDINGS[_RESTART].rpartition("}")[2]) else ""
-
-
-def _add_estimates(summary: Summary, ranges: Mapping[str, DowntimeRange], subject: str, expect: Expect) -> Summary:
+def _add_estimates(
+    summary: Summary, result: ScenarioResult, ranges: Mapping[str, DowntimeRange], subject: str, expect: Expect
+) -> Summary:
     """Say which downtimes are estimated, and how to narrow them."""
     tested = {name: ranges[name] for name in expect.roles if name in ranges}
     lines = tuple(describe_ranges(ranges, subject))
-    if any(
-        note.code == UNMEASURED_DURATION and note.key != SLOW_EDIT for note in summary.warnings
-    ):  # it has a range, and its own advice
+    # Such a warning has a range, and its own advice.
+    if any(note.code == UNMEASURED_DURATION and note.key != SLOW_EDIT for note in result.all_warnings):
         return replace(summary, estimates=lines, background=lines if len(ranges) == 1 else ())
     advice = tuple(filter(None, [advise_measuring(tested or ranges)]))
     return replace(summary, estimates=lines + advice, background=advice)
 
 
-def _label_regression_limits(summary: Summary, keys: Sequence[str]) -> Summary:
-    if not keys:
+def _complete(
+    summary: Summary, result: ScenarioResult, notes: Iterable[ScenarioNote], deciding: Collection[ScenarioNote]
+) -> Summary:
+    """Add what the summaries of a run and a search have in common. `notes`: all but the result's warnings."""
+    failing = result.failing_warnings
+    warnings = (note for note in result.all_warnings if note not in failing)
+    summary = replace(
+        summary,
+        next_step=summary.next_step or _explain_acceptance(() if result.unmet else failing),
+        has_unexpected_loss=any(note.code in (UNCHECKED_LOSS, UNCHECKED_OUTAGE) for note in failing),
+    )
+    summary = summary.with_notes((*(note for note in notes if not note.is_warning), *warnings), deciding)
+    return summary.with_doubts(result.conclusion.doubts)
+
+
+def _qualify(summary: Summary, expect: Expect, deciding: Sized, regression_keys: Sequence[str]) -> Summary:
+    """Add to the reason what its reader must not overlook. Without `expect:`, a pass claims nothing."""
+    if summary.passed and deciding and expect.stated:
+        assumptions = format_count(len(deciding), "assumption")
+        summary = replace(summary, reason=f"{summary.reason} This pass depends on {assumptions}.")
+    if not regression_keys:
         return summary
-    label = inflect(len(keys), "is a regression limit", "are regression limits")
-    reason = f"{summary.reason} {join_with_and(list(map(repr, keys)))} {label}."
+    label = inflect(len(regression_keys), "is a regression limit", "are regression limits")
+    reason = f"{summary.reason} {join_with_and(list(map(repr, regression_keys)))} {label}."
     line = f"This test has {REGRESSION_LIMITS}."
     return replace(summary, reason=reason, estimates=(*summary.estimates, line), background=(*summary.background, line))
 
@@ -294,14 +301,12 @@ def _label_regression_limits(summary: Summary, keys: Sequence[str]) -> Summary:
 def summarize_run(verdict: Verdict) -> Summary:
     """Summarize a run. For a `Run`, this tries its other chances and assumed settings."""
     expect = verdict.begin.expect
-    deciding = getattr(verdict, "deciding", ())
+    deciding = verdict.deciding
     chances = getattr(verdict, "chances", ())
-    failing = verdict.failing_warnings
     notes = [
-        *(note for note in verdict.scenario_notes if not note.is_warning),
-        *(note for note in verdict.all_warnings if note not in failing),
+        *verdict.scenario_notes,
         *(_TIMER_NOTE for role in verdict.availability.roles.values() if role.outages and role.serves_clients),
-        *(_count_restart(note, get_kind(entry.why)) for entry, note in note_assumptions(verdict.assumptions).items()),
+        *_note_commands(verdict.assumptions),
         *(
             make_assumption("choices", str(each), label=Label.NONE)
             for each in chances
@@ -313,152 +318,134 @@ def summarize_run(verdict: Verdict) -> Summary:
         # After a failed step, the cluster is not as the later steps assume, so their remedies would mislead.
         if any(step < entry.step for step, _ in verdict.monitor.unmet):
             undecided = [line.removesuffix(f"; {entry.remedy}") for line in undecided]
-    others = build_headline(verdict, verdict.unmet_lines).list_untold(verdict)
     summary = Summary(
         passed=get_run_result(verdict),
         reason=summarize_scenario(verdict),
-        failures=tuple(
-            map(str, merge_failures(word_failure(verdict, line) for line in verdict.failure_lines).values())
-        ),
+        failures=merge_failures(word_failure(verdict, failure) for failure in verdict.failure_records),
         unresolved=tuple(undecided),
-        next_step=suggest_next_step(verdict) or _explain_acceptance(() if verdict.unmet_lines else failing),
+        next_step=suggest_next_step(verdict),
         causes=list_causes(verdict),
-        has_unexpected_loss=_has_loss(failing),
-        problems=_state_problems((*others, *_list_untold(failing, verdict.warning_lines)), [verdict]),
-    ).with_notes(notes, deciding)
-    if expect.depends_on_delays or not verdict.writes:
-        summary = _add_estimates(summary, verdict.estimate.ranges, "total", expect)
-    return _label_regression_limits(
-        _qualify_pass(summary.with_doubts(verdict.conclusion.doubts), expect, deciding), verdict.regression_keys
+        problems=_state_problems(_list_untold(verdict), [verdict]),
     )
+    if expect.depends_on_delays or not verdict.writes:
+        summary = _add_estimates(summary, verdict, verdict.estimate.ranges, "total", expect)
+    return _qualify(_complete(summary, verdict, notes, deciding), expect, deciding, verdict.regression_keys)
 
 
 # --- a check, a sweep or a map ------------------------------------------------------------------------------------
 
 
-def summarize_search(
-    document: Document,
-    expect: Expect | None = None,
-    deciding: Collection[ScenarioNote] = (),
-    role_of: Mapping[str, str] | None = None,
-    result: ScenarioResult | None = None,
-) -> Summary:
-    """Summarize the JSON document of a search. Without `expect`, the reason for a pass has no details.
-
-    `role_of`: the role of each resource, to word a failure as its expectation was written.
-    `result`: the search itself, whose warnings have their records.
-    """
-    warnings = [ScenarioNote(**note) for note in document.get("all_warnings", ())]
-    failing: ScenarioNotes = ()
-    doubts: ScenarioNotes = ()
-    if result is not None:
-        warnings = list(distinct((*result.all_warnings, *warnings)))
-        failing = result.failing_warnings
-        doubts = result.conclusion.doubts
-    failures = tuple(merge_failures(document["failures"]).values())
-    if expect and role_of:
-        failures = tuple(name_misplaced_role(line, expect, role_of) for line in failures)
-    ways = [line for line in failures if get_failure(line).kind is not Wanted.NO_WARNING]
-    unmet = count_expectations(ways)
-    next_step = _explain_acceptance(() if unmet else failing)
-
-    if document["passed"]:
-        reason = explain_pass(document, expect)
-        if "seeds" in document and not get_availability(document).get("rates"):
-            next_step = "A sweep tests a sample of timings. Use 'failsim check' to test all of them."
-    elif document["passed"] is None:
-        reason = state_doubts(doubts) if doubts else explain_inconclusive(document, warnings)
-    else:
-        how = f", in {len(ways)} ways" if len(ways) > unmet else ""
-        clauses = [f"{format_count(unmet, 'expectation')} can fail{how}"] if unmet else []
-        reason = f"{'; '.join((*clauses, *describe_warnings(failing)))}."
-
-    summary = Summary(document["passed"], reason, failures, tuple(_list_unresolved(document)), next_step=next_step)
-    lines = () if result is None else result.warning_lines
-    stated = [line for note, line in zip(failing, lines, strict=True) if note.weight is Weight.FAILURE][:1]
-    problems = _state_problems((line for line in failures if line not in stated), ())
-    summary = replace(summary, problems=problems, is_sweep="seeds" in document)
-    summary = replace(summary, has_unexpected_loss=_has_loss(failing))
-    notes = [*_list_search_notes(document), *(note for note in warnings if note not in failing)]
-    summary = summary.with_notes(notes, distinct((*deciding, *(each for each in doubts if each.is_assumption))))
-
-    if expect and (expect.depends_on_delays or not document.get("writes")):
-        subject = "longest sampled total" if "seeds" in document else "worst total"
-        summary = _add_estimates(summary, _read_worst_ranges(document), subject, expect)
-    return _qualify_pass(summary.with_doubts(doubts), expect, deciding)
-
-
 class _SummarizedDocument(dict[str, Any]):
-    """A document that also keeps its summary as a record, because JSON has only the lines of the notes."""
+    """A document that also keeps its summary as a record, because JSON has only text."""
 
     summary: Summary
 
 
-def get_summary(document: Document, expect: Expect | None = None) -> Summary:
-    """Return the summary in the document of a search, or make one if it has none."""
+def get_summary(document: Document) -> Summary:
+    """Return the summary of a search. Plain JSON, which `report.page.exploration` accepts, gets a simple one."""
     if isinstance(document, _SummarizedDocument):
         return document.summary
-    return convert(document["summary"], Summary) if "summary" in document else summarize_search(document, expect)
+    failures = tuple(map(read_line, document["failures"]))
+    reason = explain_pass(document, Expect()) if document["passed"] else f"{_count_unmet(failures) or UNCHECKED}."
+    summary = Summary(document["passed"], reason, failures, tuple(_list_unresolved(document)))
+    notes = (ScenarioNote(**note) for key in ("scenario_notes", "all_warnings") for note in document.get(key, ()))
+    return replace(summary, problems=_state_problems(failures, ())).with_notes(notes)
 
 
 def add_summary(
-    document: Document,
-    scenario: Scenario,
-    deciding: Collection[ScenarioNote] = (),
-    failing: Iterable[Verdict] = (),
-    result: ScenarioResult | None = None,
+    document: Document, result: ScenarioResult, scenario: Scenario, examples: Iterable[Verdict] = ()
 ) -> JsonObject:
-    """`failing`: runs that show the failures, or else the writes. The first gives the summary its reason and causes."""
-    role_of = {name: resource.group for name, resource in scenario.cluster.resources.items()}
-    summary = summarize_search(document, scenario.expect, deciding, role_of, result)
-    runs = list(islice(failing, MAX_LISTED))
-    if (picture := read_picture(document)) and (explained := _list_pictured(picture, summary.failures)):
-        others = [line for line in summary.failures if line not in explained]
-        summary = _lead_with(summary, picture.window.removesuffix("."), others, runs)
-        summary = replace(summary, next_step=picture.fix or summary.next_step)
-    elif summary.passed is False and runs and runs[0].failed:
-        summary = _lead_with_failure(summary, runs, document.get("bounds", {}))
-    elif summary.passed is False and (loss := describe_unexpected_loss(document, runs)):
-        told = UNCHECKED_LOSS if any(run.loss_warnings for run in runs) else UNCHECKED_OUTAGE
-        others = [line for line in summary.failures if get_failure(line).expected != (told,)]
-        summary = replace(summary, reason=loss, problems=_state_problems(others, runs))
-    elif summary.passed:
-        summary = _lead_with_outcome(summary, document, scenario.expect, runs)
-    summary = _label_regression_limits(summary, scenario.regression_keys)
+    """Return the document of a search with its summary.
+
+    `examples`: runs that show the failures, or else the writes. The first gives the summary its reason and causes.
+    """
+    summary = _lead_with_example(_summarize_search(document, result, scenario), document, scenario.expect, examples)
+    summary = _qualify(summary, scenario.expect, result.deciding, scenario.regression_keys)
     summarized = _SummarizedDocument(document, summary=summary.to_json())
     summarized.summary = summary
     return summarized
 
 
-def _list_pictured(picture: LossPicture, failures: Sequence[str]) -> list[str]:
+def _summarize_search(document: Document, result: ScenarioResult, scenario: Scenario) -> Summary:
+    """The document supplies the figures on fates and downtimes."""
+    expect = scenario.expect
+    is_sweep = "seeds" in document
+    role_of = {name: resource.group for name, resource in scenario.cluster.resources.items()}
+    merged = merge_failures(result.failure_records)
+    failures = tuple(each if each.step else name_subject(each, expect, role_of) for each in merged)
+    warnings = dict(zip(result.warning_failures, result.failing_warnings, strict=True))
+    summary = Summary(
+        passed=result.passed,
+        reason=explain_pass(document, expect) if result.passed else _explain_no_pass(document, result, failures),
+        failures=failures,
+        unresolved=tuple(_list_unresolved(document)),
+        problems=_state_problems(_without_stated(failures, warnings), ()),
+        is_sweep=is_sweep,
+    )
+    if result.passed and is_sweep and not get_availability(document).get("rates"):
+        advice = "A sweep tests a sample of timings. Use 'failsim check' to test all of them."
+        summary = replace(summary, next_step=advice)
+    if expect.depends_on_delays or not document.get("writes"):
+        subject = "longest sampled total" if is_sweep else "worst total"
+        summary = _add_estimates(summary, result, _read_worst_ranges(document), subject, expect)
+    doubts = (doubt for doubt in result.conclusion.doubts if doubt.is_assumption)
+    return _complete(summary, result, _list_search_notes(document, result), distinct((*result.deciding, *doubts)))
+
+
+def _explain_no_pass(document: Document, result: ScenarioResult, failures: Sequence[Failure]) -> str:
+    gap = "the stored runs are outdated" if document.get("outdated") else UNCHECKED
+    after = [] if failures else ["no failure was found"]
+    return word_conclusion(result, filter(None, [_count_unmet(failures)]), after, gap=gap)
+
+
+def _count_unmet(failures: Iterable[Failure]) -> str:
+    ways = [failure for failure in failures if failure.kind is not Wanted.NO_WARNING]
+    unmet = count_expectations(ways)
+    how = f", in {len(ways)} ways" if len(ways) > unmet else ""
+    return f"{format_count(unmet, 'expectation')} can fail{how}" if unmet else ""
+
+
+def _lead_with_example(summary: Summary, document: Document, expect: Expect, examples: Iterable[Verdict]) -> Summary:
+    """Begin the reason with what the picture or an example shows."""
+    runs = list(islice(examples, MAX_LISTED))
+    if (picture := read_picture(document)) and (explained := _list_pictured(picture, summary.failures)):
+        others = [failure for failure in summary.failures if failure not in explained]
+        summary = _lead_with(summary, picture.window.removesuffix("."), others, runs)
+        return replace(summary, next_step=picture.fix or summary.next_step)
+    if summary.passed is False and runs and runs[0].failed:
+        return _lead_with_failure(summary, runs, document.get("bounds", {}))
+    if summary.passed is False and (loss := describe_unexpected_loss(document, runs)):
+        told = UNCHECKED_LOSS if any(run.loss_warnings for run in runs) else UNCHECKED_OUTAGE
+        others = [failure for failure in summary.failures if failure.expected != (told,)]
+        return replace(summary, reason=loss, problems=_state_problems(others, runs))
+    return _lead_with_outcome(summary, document, expect, runs) if summary.passed else summary
+
+
+def _list_pictured(picture: LossPicture, failures: Sequence[Failure]) -> list[Failure]:
     """Return the failures that the picture explains. Its loss may be one that no expectation names."""
-    unexpected = [line for line in failures if get_failure(line).expected == (UNCHECKED_LOSS,)]
+    unexpected = [failure for failure in failures if failure.expected == (UNCHECKED_LOSS,)]
     return [*list_explained(picture, failures), *unexpected[:1]] if picture.window else []
 
 
 def _lead_with_failure(summary: Summary, runs: Sequence[Verdict], bounds: Document) -> Summary:
     """Lead with the earliest failure of the first run, and say in which timings it occurs."""
     run = runs[0]
-    headline = build_headline(run, run.failure_lines)
-    first = get_failure(headline.failure)
-    alike = [line for line in summary.failures if get_failure(line).key == first.key]
-    same = ([line for line in alike if _has_same_outcome(get_failure(line), first)] or alike)[:1]
+    headline = build_headline(run, run.failure_records)
+    first = headline.failure
+    alike = [each for each in summary.failures if each.key == first.key]
+    same = ([each for each in alike if (each.fate, each.cause) == (first.fate, first.cause)] or alike)[:1]
     when = "".join(map(state_timings, same))
     is_downtime = first.finding is Found.DOWNTIME
     if is_downtime and not when and (bounds.get("windows") or bounds.get("may")):
         when = ". Other timings may be worse"
-    others = [line for line in summary.failures if line not in same]
+    others = [each for each in summary.failures if each not in same]
     if run.outage_warnings:  # the story of this run has the role that it leaves down
-        others = [line for line in others if get_failure(line).expected != (UNCHECKED_OUTAGE,)]
+        others = [each for each in others if each.expected != (UNCHECKED_OUTAGE,)]
     summary = _lead_with(summary, headline.what + when, others, runs)
     return replace(summary, causes=list_causes(run), next_step=suggest_next_step(run) or summary.next_step)
 
 
-def _has_same_outcome(one: Failure, other: Failure) -> bool:
-    return (one.fate, one.cause) == (other.fate, other.cause)
-
-
-def _lead_with(summary: Summary, sentence: str, others: Sequence[str], runs: Sequence[Verdict]) -> Summary:
+def _lead_with(summary: Summary, sentence: str, others: Sequence[Failure], runs: Sequence[Verdict]) -> Summary:
     more = f"; {format_count(len(others), 'other failure')} can occur" if others else ""
     return replace(summary, reason=f"{sentence}{more}.", problems=_state_problems(others, runs))
 
@@ -496,16 +483,11 @@ def _can_stay_down(role: Document) -> bool:
     return role.get("comes_back", {}).get("always") is False
 
 
-def _list_search_notes(document: Document) -> Iterator[ScenarioNote]:
-    recorded = (ScenarioNote(**note) for note in document.get("scenario_notes", ()))
-    yield from (note for note in recorded if not note.is_warning)
-
-    for label, key in ((Label.NEVER_REACHED, "not_reached"), (Label.ASSUMED, "assumptions")):
-        for entry in document.get(key, ()):
-            location = Location(entry.get("called_line", entry["line"]), entry.get("called_file", ""))
-            where = f"{location}: " if entry["line"] else ""
-            note = make_assumption("steps", f"{where}{entry['text']} ({entry['why']})", label=label)
-            yield _count_restart(note, _read_stored_kind(entry))
+def _list_search_notes(document: Document, result: ScenarioResult) -> Iterator[ScenarioNote]:
+    yield from result.scenario_notes
+    for entry in merge_sites(result.not_reached):
+        yield make_assumption("steps", f"{entry.location}: {entry.text} ({entry.why})", label=Label.NEVER_REACHED)
+    yield from _note_commands(result.assumptions)
 
     # A check knows that a role has no downtime only if it has a bound.
     for role in get_roles(document).values():

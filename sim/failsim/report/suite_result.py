@@ -12,7 +12,7 @@ from typing import NamedTuple
 from failsim.history.notes import summarize_names
 from failsim.json_types import Frozen
 from failsim.judge.wording import convert_long_times, format_count, format_duration, inflect
-from failsim.report.expected_failure import SAMPLED, MarkedResult, combine_marked, count_results
+from failsim.report.expected_failure import SAMPLED, MarkedResult, conclude_batch, count_results
 from failsim.report.last_line import join_clauses
 from failsim.report.result_block import ResultBlock, Section
 from failsim.scenario.matrix import split_variant
@@ -155,14 +155,10 @@ def build_block(
     )
 
     verdict = _state_verdict(results, failed, changes, is_explained=is_explained)
-    if invalid:
-        verdict += f" Not run because of errors: {summarize_names(list(invalid))}."
-        results.append(MarkedResult(None))
 
     clusters = {each.cluster for each in outcomes if each.cluster}
     return ResultBlock(
-        combine_marked(results),
-        verdict,
+        *conclude_batch(results, verdict, invalid),
         [section for section in sections if section.lines or section.rows],
         [
             *((line, "") for line in (*(each.note for each in changes), *advice) if line),

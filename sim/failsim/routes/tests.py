@@ -1,21 +1,22 @@
 """Judges a scenario file: one run, and by default a check of every other timing."""
 
-from collections.abc import Mapping
+from collections.abc import Iterator, Mapping
 from contextlib import AbstractContextManager, nullcontext
 from functools import cached_property
-from itertools import chain
 from typing import NamedTuple, Self
 
 from msgspec.structs import replace
 
 from failsim.cluster.profile import Window
 from failsim.driver.core.budget import DEFAULT_BUDGET, LIMIT_REACHED, skip_search, use_budget
+from failsim.explore import check_result
 from failsim.explore.checker.search import AT_MOST, Progress
 from failsim.explore.reruns.list_order import LIST_ORDER
 from failsim.explore.reruns.sequence import FOR_TEST, Reruns
 from failsim.explore.reruns.slow_end import needs_only_verdict
 from failsim.explore.runs.rerun import share_default_run
 from failsim.explore.runs.token import decode_token, encode_token
+from failsim.explore.sweep import Sweep
 from failsim.history.notes import (
     REJECTED_COMMAND,
     TIMINGS,
@@ -25,6 +26,7 @@ from failsim.history.notes import (
     select_assumptions,
     summarize_names,
 )
+from failsim.judge.failures.failure import Failure
 from failsim.judge.loss_windows.loss_window import list_window_notes
 from failsim.judge.result import Standard
 from failsim.judge.rule_ids import NOT_REACHED
@@ -145,13 +147,13 @@ class ReportedRun(Run):
         return "" if file == self._scenario.file else file
 
     @property
-    def unmet_lines(self) -> tuple[str, ...]:
-        return self.run.unmet_lines or (() if self.check is None else self.check.unmet_lines)
+    def unmet(self) -> tuple[Failure, ...]:
+        return self.run.unmet or (() if self.check is None else self.check.unmet)
 
     @property
-    def all_failure_lines(self) -> tuple[str, ...]:
+    def all_failure_records(self) -> tuple[Failure, ...]:
         """Also those that only other timings have."""
-        return *self.failure_lines, *(() if self.check is None else self.check.unmet_lines)
+        return *self.failure_records, *(() if self.check is None else self.check.unmet)
 
     @cached_property
     def undecided(self) -> tuple[str, ...]:
@@ -159,7 +161,7 @@ class ReportedRun(Run):
             return *self.run.undecided, f"no failure in one timing, but {self._unchecked}"
         if self.run.undecided or self.check is None or self.check.meets_expectations is not None:
             return self.run.undecided
-        if self.check.failure_lines:  # a finding fails it, so the rest of the search does not matter
+        if self.check.failure_records:  # a finding fails it, so the rest of the search does not matter
             return ()
         incomplete = f"no failure in {self.check.schedules:,} timings, but the check is incomplete"
         return ": ".join((incomplete, *self.check.left[:1])), *self.check.left[1:]
@@ -221,7 +223,7 @@ class ReportedRun(Run):
         return doubt_excuse(self._scenario, unfinished) if self.expected_failure else ""
 
     def suggest_accepting(self) -> str:
-        return suggest_accepting(self._scenario, self.failure_lines, self.budget)
+        return suggest_accepting(self._scenario, self.failure_records, self.budget)
 
     def describe_timings(self) -> str:
         if self._unchecked:
@@ -240,8 +242,8 @@ class ReportedRun(Run):
         if self.check.sampled:
             extent = "a sample of others was tried, because a proof takes too long"
         # The failures of the run that is shown do not say when they occur.
-        lines = (line for line in self.check.unmet_lines if state_timings(line))
-        located = (f" {begin_sentence(state_failure(line, self.run))}." for line in lines)
+        timed = filter(state_timings, self.check.unmet)
+        located = (f" {begin_sentence(state_failure(failure, self.run))}." for failure in timed)
         return f"{shown}; {extent.removesuffix('.')}.{''.join(located)}"
 
 
@@ -292,7 +294,7 @@ def judge_scenario(
     """
     checked = None
     shown = run
-    is_excused = not run.failures or find_excuse(scenario, run.failure_lines)
+    is_excused = not run.failures or find_excuse(scenario, run.failure_records)
     is_covered = settings.covers(scenario) and run.diverged is None and not settings.unchecked
     if is_covered and (is_excused or settings.check or _may_be_intended(scenario, run)):
         checked = check_test(scenario, settings, limits, progress) if proof is None else proof
@@ -305,8 +307,8 @@ def judge_scenario(
     reported.budget = settings.budget
     reported.has_overrides = settings.policy is not None or settings.until is not None
     # The run that is shown may lack a failure of another timing, but that must not excuse the first run.
-    if is_excused and not list_unexpected(scenario, shown.failure_lines):
-        reported.expected_failure = find_excuse(scenario, reported.all_failure_lines)
+    if is_excused and not list_unexpected(scenario, shown.failure_records):
+        reported.expected_failure = find_excuse(scenario, reported.all_failure_records)
     if not is_covered:
         reported.timings = ONE_TIMING
     elif checked is not None:
@@ -318,21 +320,31 @@ def _may_be_intended(scenario: Scenario, run: Run) -> bool:
     """Whether it fails only by a loss or outage, for which the line to add must also allow the stated other timings."""
     has_range = any(isinstance(step.span, Window) and step.span.low < step.span.high for step in scenario.steps)
     has_finding = run.loss_warnings or run.outage_warnings
-    return bool((has_range or scenario.may) and has_finding and not run.unmet_lines)
+    return bool((has_range or scenario.may) and has_finding and not run.unmet)
 
 
 def _find_other_failure(scenario: Scenario, run: Run, checked: Check) -> str | None:
     """Return the token of a timing with a failure that is not known, or else with any failure if the run has none."""
-    examples = dict(checked.failing)
-    for warning, line in zip(checked.failing_warnings, checked.warning_lines, strict=True):
+    examples = _get_tokens(checked)
+    for warning, failure in zip(checked.failing_warnings, checked.warning_failures, strict=True):
         if warning.code in checked.warning_examples:
-            examples[line] = checked.warning_examples[warning.code]
+            examples[failure] = checked.warning_examples[warning.code].replay
+    return next(_list_unexcused(scenario, examples), None if run.failures else checked.counterexample)
 
-    def is_excused_in_its_run(line: str) -> bool:
-        shown = replay_run(decode_token(examples[line].replay, scenario), scenario)
-        return not list_unexpected(scenario, shown.failure_lines)
 
-    # A known failure excuses a missed limit only in a run that has both.
-    doubtful = (line for line in list_consequences(scenario, examples) if not is_excused_in_its_run(line))
-    unexpected = (examples[line].replay for line in chain(list_unexpected(scenario, examples), doubtful))
-    return next(unexpected, None if run.failures else checked.counterexample)
+def excuse_search(result: check_result.Check | Sweep) -> str:
+    """As `find_excuse`, for the failures of many runs."""
+    excuse = find_excuse(result.scenario, result.failure_records)
+    return "" if excuse and list(_list_unexcused(result.scenario, _get_tokens(result))) else excuse
+
+
+def _get_tokens(result: check_result.Check | Sweep) -> dict[Failure, str]:
+    return {failure: example.replay for failure, example in result.failing.items()}
+
+
+def _list_unexcused(scenario: Scenario, examples: Mapping[Failure, str]) -> Iterator[str]:
+    """Yield the tokens of the runs that fail unexpectedly. A known failure excuses a missed limit only in its run."""
+    yield from (examples[failure] for failure in list_unexpected(scenario, examples))
+    for token in (examples[failure] for failure in list_consequences(scenario, examples)):
+        if not token or list_unexpected(scenario, replay_run(decode_token(token, scenario), scenario).failure_records):
+            yield token

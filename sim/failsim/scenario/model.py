@@ -442,7 +442,7 @@ class Scenario(Frozen, kw_only=True, dict=True):
     recorded_policies: dict[str, dict[str, str]] = {}  # that table's values, by role and item
     tolerate: int | None = None  # the longest window of an unavoidable loss that does not fail a check or a sweep
     limits: LimitKinds = LimitKinds()  # whether its time limits are objectives or regression limits
-    check_timings: bool = True  # if false, `report --check` and pytest try only one timing
+    check_timings: bool = True  # if false, a test tries only one timing
 
     # Like `assumed_values`, for each node that has only some of the SQL Server instances.
     own_assumed_values: dict[str, KeyTree] = {}

@@ -579,7 +579,7 @@ SCENARIO = _object(
             ["shortest", "longest"],
             "which end of each range under 'timing' a run without a seed takes (default: shortest)",
         ),
-        "check_timings": _boolean("false: 'failsim report --check' and pytest try only one timing of this test"),
+        "check_timings": _boolean("false: 'failsim run', 'failsim report' and pytest try only one timing of this test"),
         "limits": _words(
             ["objective", "regression"],
             "objective (default): 'max_downtime', 'max_outage' and 'within' must also hold if "

@@ -11,10 +11,10 @@ def describe_release(stored: JournalHeader) -> str:
     return f"{stored.release}, model {stored.model}" if stored.model else "0.5.0 or earlier"
 
 
-def normalize_wording(outcome: Outcome) -> Outcome:
-    """The outcome without the description of an unexpected anomaly, which a stored sweep may word differently."""
-    failures = (format_failure_briefly(line, outcome.anomalies) for line in outcome.failures)
-    return replace(outcome, failures=tuple(failures))
+def normalize_wording(outcome: Outcome) -> tuple[Outcome, list[str]]:
+    """The outcome as it is stored, without the description of an unexpected anomaly, whose words may differ."""
+    lines = [format_failure_briefly(str(failure), outcome.anomalies) for failure in outcome.failures]
+    return replace(outcome, failures=()), lines
 
 
 def find_changed_seed(work: SweepJob, batches: list[SeedBatch], seeds: int, sample: int) -> int | None:

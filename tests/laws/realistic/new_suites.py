@@ -18,7 +18,6 @@ import failsim
 from failsim.cli.init import init
 from failsim.explore.checker.search import StopSearch
 from failsim.judge.failures.failure_wording import Found, Wanted
-from failsim.judge.failures.stored_failures import get_failure
 from failsim.routes.tests import RunSettings, judge_scenario
 from tests.laws.realistic.clusters import draw_layout, draw_registry
 
@@ -43,8 +42,7 @@ def create_suite(folder, cluster):
     assert result.exit_code == 0, result.output
 
 
-def exceeds_limit(line):
-    failure = get_failure(line)
+def exceeds_limit(failure):
     return failure.kind is Wanted.OUTAGES or failure.finding is Found.DOWNTIME
 
 
@@ -56,7 +54,7 @@ def check_cluster(folder, cluster):
         if not any(any(role.time_limits) for role in test.expect.roles.values()):
             continue
         result = judge_scenario(test, settings.run(test), settings, progress=limit_each_search())
-        name, lines = Path(test.file).name, (*result.failure_lines, *result.check.failure_lines)
+        name, lines = Path(test.file).name, (*result.failure_records, *result.check.failure_records)
         if result.expected_failure:
             tally["expected failures"] += 1
         elif lines:

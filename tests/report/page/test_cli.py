@@ -48,7 +48,9 @@ def test_runs_are_compared(capsys: pytest.CaptureFixture[str], tmp_path: Path) -
         capsys, "compare", EDIT, "--policy", "overwrite", "--policy", "merge", "--page", str(file)
     )
     assert (status, err) == (0, f"Wrote {file}\n")
-    assert [line.partition(";")[0] for line in out.splitlines()] == ["overwrite: edit lost", "merge: edit kept"]
+    *runs, scope = out.splitlines()
+    assert [line.partition(";")[0] for line in runs] == ["overwrite: edit lost", "merge: edit kept"]
+    assert scope.startswith("Each line shows one timing.")
     both = {policy: failsim.run(EDIT, policy=policy, check=False) for policy in ("overwrite", "merge")}
     assert file.read_text(encoding="ascii") == comparison(both)
 

@@ -132,7 +132,7 @@ def with_availability(
     )
 
 
-def _find_worst_example(work: CheckJob, failure: Failure, example: Guarantee) -> tuple[str, CheckedOutcome]:
+def _find_worst_example(work: CheckJob, failure: Failure, example: Guarantee) -> tuple[Failure, CheckedOutcome]:
     """A search stops at the first downtime above a limit. Another holder of the witness can make it longer."""
     shown = CheckedOutcome(schedules=0, replay=example.replay, departures=example.departures)
     may_vary = failure.finding is Found.DOWNTIME and not work.scenario.known_failures  # which could excuse another run
@@ -142,4 +142,4 @@ def _find_worst_example(work: CheckJob, failure: Failure, example: Guarantee) ->
             if other.key == failure.key and other.amount > failure.amount:
                 failure = other
                 shown = make_example(work, run)
-    return str(failure), shown
+    return failure.shared, shown

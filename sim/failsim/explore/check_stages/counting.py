@@ -55,7 +55,7 @@ def build_result(
         token = work.make_token(runs.replay(witness))
         return CheckedOutcome(schedules=0, replay=token, departures=describe_deviations(scenario, witness.choices))
 
-    def count_by(aspect: OutcomeValues) -> dict[str, CheckedOutcome]:
+    def count_by[Value](aspect: OutcomeValues[Value]) -> dict[Value, CheckedOutcome]:
         """Count the schedules for each value of an aspect, with the shortest one as the example."""
         return {
             value: replace(describe_witness(group[0]), schedules=sum(counts[outcome].schedules for outcome in group))

@@ -16,7 +16,6 @@ from failsim.explore.runs.accounts import distinct_entries
 from failsim.explore.runs.outcome import describe_problems
 from failsim.explore.runs.rerun import RunResult, run_scenario
 from failsim.explore.runs.token import decode_token
-from failsim.judge.failures.stored_failures import get_failure
 
 
 class Undecided(Exception):  # noqa: N818 - control flow, not an error
@@ -29,7 +28,7 @@ def confirm_part(own: Check, work: CheckJob, default: RunResult) -> Check:
     whole = work.scenario
     verdict = default.verdict()
     own_default = run_scenario(part, until=work.until).verdict()
-    is_missed = not {each.key for each in verdict.failed} <= {get_failure(line).key for line in own.failing}
+    is_missed = not {each.key for each in verdict.failed} <= {each.key for each in own.failing}
     with_times = is_exact(part, whole)
     is_too_wide = own.passed is None and not with_times
     if not own.interrupted and (is_missed or is_too_wide or not agrees(own_default, verdict, with_times=with_times)):
@@ -40,7 +39,7 @@ def confirm_part(own: Check, work: CheckJob, default: RunResult) -> Check:
         choices = decode_token(token, part).choices
         expected = replace(work, scenario=part).run(choices).verdict()
         run = work.run(choices)
-        if expected.failure_lines != run.verdict().failure_lines or not agrees(
+        if expected.failure_records != run.verdict().failure_records or not agrees(
             expected, run.verdict(), with_times=False
         ):
             raise Undecided
@@ -50,7 +49,7 @@ def confirm_part(own: Check, work: CheckJob, default: RunResult) -> Check:
         shown = repeat(example.replay) if example.replay else example
         return replace(example, replay=shown.replay, departures=shown.departures)
 
-    def confirm_all[Example: (CheckedOutcome, Guarantee)](examples: dict[str, Example]) -> dict[str, Example]:
+    def confirm_all[Key, Example: (CheckedOutcome, Guarantee)](examples: dict[Key, Example]) -> dict[Key, Example]:
         return {name: confirm(example) for name, example in examples.items()}
 
     if found := own.availability:

@@ -58,7 +58,7 @@ def with_alternatives(checked: Check, check_variant: Callable[[Scenario], Check]
             label: replace(writes, always=None) if unfinished or label in uncertainty.disputed_labels else writes
             for label, writes in checked.writes.items()
         },
-        failing={line: outcome for line, outcome in checked.failing.items() if uncertainty.is_certain(line)},
+        failing={each: outcome for each, outcome in checked.failing.items() if uncertainty.is_certain(each)},
         unfinished=unfinished,
         unresolved=unresolved,
         assumptions=(*checked.assumptions, *uncertainty.assumptions),

@@ -53,7 +53,7 @@ def without_accepted(checked: Check, windows: list[LossWindow], losses: Losses) 
 
     doubts = (
         *(f"a loss at {window.label} ({', '.join(window.rules)}) could not be ruled out" for window in remaining),
-        *(f"this failure could not be ruled out: {line}" for line in losses.others),
+        *(f"this failure could not be ruled out: {each}" for each in losses.others),
     )
     unresolved = distinct_entries((*checked.unresolved, *losses.unresolved))
     left = (*doubts, *map(describe_unresolved, unresolved))

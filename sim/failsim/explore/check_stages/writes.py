@@ -157,7 +157,7 @@ def with_sampled_failures(checked: Check, work: CheckJob, samples: Samples) -> C
     """Add the failures of the random runs that an unfinished search did not reach, except those of availability."""
     failing = dict(checked.failing)
     for result in samples.runs:
-        for line in summarize_outcome(result.verdict()).failures:
-            if line not in failing:
-                failing[line] = make_example(work, result)
+        for failure in summarize_outcome(result.verdict()).failures:
+            if failure not in failing:
+                failing[failure] = make_example(work, result)
     return replace(checked, failing=failing)

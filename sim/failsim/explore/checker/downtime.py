@@ -186,7 +186,7 @@ def list_aspects(scenario: Scenario, availability: Availability) -> Iterator[Asp
     failures = list(availability_failures(scenario.expect, availability))
     yield from (("failure", failure.key) for failure in failures)
     for failure in failures if scenario.known_failures else ():
-        is_excusable = failure.name in availability.unmet_roles or fails_anyway(failure.name, map(str, failures))
+        is_excusable = failure.name in availability.unmet_roles or fails_anyway(failure.name, failures)
         if failure.name and not is_excusable:
             yield ONLY_LIMIT, failure.key
     problems = describe_problems(availability)

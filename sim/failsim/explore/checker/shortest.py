@@ -26,7 +26,7 @@ def shorten_witnesses(
     minimal: set[Aspect] = set()  # already shown with at most one deviation, which cannot be improved
     for outcome, count in rank_outcomes(tally.found):
         witness = count.witness
-        aspects = {*split_outcome(outcome), *((line,) for line in outcome.failures)}
+        aspects = {*split_outcome(outcome), *((failure,) for failure in outcome.failures)}
         may_be_shorter = tally.may_miss_shorter or searches is None or witness.departures > count.least
         if may_be_shorter and not minimal >= aspects:
             witness = _drop_needless(runs, outcome, witness)

@@ -106,8 +106,8 @@ def confirm_outcomes(
         return tally, False
 
     # All parts of the remaining outcomes have witnesses, so only their counts are added.
-    lines = {line for outcome in tally.found for line in outcome.failures}
+    failures = {failure for outcome in tally.found for failure in outcome.failures}
     for outcome, schedules in uncounted.items():
-        shown = replace(outcome, failures=tuple(line for line in outcome.failures if line in lines))
+        shown = replace(outcome, failures=tuple(each for each in outcome.failures if each in failures))
         tally.count(shown, OutcomeCount(schedules, UNSHOWN, UNSHOWN.departures))
     return tally, True

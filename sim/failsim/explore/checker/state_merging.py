@@ -17,6 +17,7 @@ Never:     a proof that an outcome occurs, because widened bounds may include ti
 import heapq
 from collections.abc import Iterator
 from operator import ge
+from typing import Any
 
 from msgspec import Struct
 
@@ -31,11 +32,10 @@ from failsim.explore.runs.accounts import MergedAccounts
 from failsim.explore.runs.outcome import Outcome, summarize_outcome
 from failsim.explore.runs.rerun import get_run_monitor
 from failsim.judge.failures.failure_wording import Wanted
-from failsim.judge.failures.stored_failures import get_failure
 from failsim.judge.verdict import Verdict
 
-Aspect = tuple[str, ...]
-"""One component of an outcome."""
+Aspect = tuple[Any, ...]
+"""One component of an outcome: its kind, followed by names or by a failure."""
 
 START = -1
 """The key of the initial state."""
@@ -48,10 +48,9 @@ def split_outcome(outcome: Outcome) -> Iterator[Aspect]:
         yield from (("cause", label, cause) for cause in causes)
     yield "written", *(label for label, _, _ in outcome.writes)
     yield from (("anomaly", kind) for kind in outcome.anomalies)
-    for line in outcome.failures:
+    for failure in outcome.failures:
         # An unexpected anomaly's description has a version number, which merging changes.
-        failure = get_failure(line)
-        yield "failure", failure.key if failure.kind is Wanted.NO_ANOMALY else line
+        yield "failure", failure.key if failure.kind is Wanted.NO_ANOMALY else failure
 
 
 def judge_ended_run(run: ActiveRun, accounts: MergedAccounts) -> Iterator[Aspect]:

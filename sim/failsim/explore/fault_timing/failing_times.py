@@ -32,7 +32,7 @@ from failsim.explore.runs.deviations import describe_axis, describe_optional_fau
 from failsim.explore.runs.open_choices import fault_choices, fault_time_choices, windows
 from failsim.explore.runs.token import decode_token
 from failsim.judge.failures.expectations import availability_failures
-from failsim.judge.failures.stored_failures import get_failure
+from failsim.judge.failures.failure import Failure
 from failsim.judge.loss_windows.range_wording import describe_offset, describe_range
 from failsim.judge.verdict import Verdict
 from failsim.judge.wording import format_seconds
@@ -60,17 +60,17 @@ def locate_failures(checked: Check, progress: Progress) -> Check:
     if checked.scenario.case is not None:
         return checked
     search = _FailingTimes(checked, progress)
-    if not (search.lines and search.names):
+    if not (search.failures and search.names):
         return checked
 
     stop_reason = run_until_stopped(search.explore)
     failing = dict(checked.failing)
-    for line in search.lines:
-        if found := search.choose_axis(line):
+    for failure in search.failures:
+        if found := search.choose_axis(failure):
             axis, ranges = found
-            condition = _describe(search.scenario, search.get_example(line), axis, ranges, is_exact=search.is_exact)
+            condition = _describe(search.scenario, search.get_example(failure), axis, ranges, is_exact=search.is_exact)
             names = tuple(filter(None, (axis.after, axis.name))) if search.is_exact else ()
-            failing[line] = replace(failing[line], condition=condition, windows=names)
+            failing[failure] = replace(failing[failure], condition=condition, windows=names)
     return replace(checked, failing=failing, interrupted=stop_reason == INTERRUPTED)
 
 
@@ -85,16 +85,16 @@ class _FailingTimes:
         of_steps = (f"{name}/1" for name, _ in windows(scenario) if name.startswith(("step/", "for/")))
         self.names = [name for name in (*of_steps, *fault_time_choices(scenario)) if name not in scenario.choices]
         # Downtime differs between the runs of one schedule, so a schedule cannot tell where it exceeds a limit.
-        self.lines = [
-            line
-            for line, outcome in checked.failing.items()
-            if outcome.replay and not checked.always_fails(line) and not get_failure(line).kind.is_about_outages
+        self.failures = [
+            failure
+            for failure, outcome in checked.failing.items()
+            if outcome.replay and not checked.always_fails(failure) and not failure.kind.is_about_outages
         ]
-        self.ranges: dict[str, dict[_Axis, list[Range]]] = {}
+        self.ranges: dict[Failure, dict[_Axis, list[Range]]] = {}
         self.is_exact = False
 
-    def get_example(self, line: str) -> Mapping[str, int]:
-        return decode_token(self.checked.failing[line].replay, self.checked.scenario).choices
+    def get_example(self, failure: Failure) -> Mapping[str, int]:
+        return decode_token(self.checked.failing[failure].replay, self.checked.scenario).choices
 
     def explore(self) -> None:
         scenario = self.scenario
@@ -103,27 +103,27 @@ class _FailingTimes:
             if self._draw_map():
                 self.is_exact = not has_variants
                 return
-            self.is_exact = not has_variants and self._search(scenario, None, self.lines)
+            self.is_exact = not has_variants and self._search(scenario, None, self.failures)
         if self.is_exact:
             return
 
         self.ranges.clear()  # what an unfinished search has found is full of gaps
-        by_example: dict[tuple[tuple[str, int], ...], list[str]] = {}
-        for line in self.lines:
-            others = tuple(choice for choice in self.get_example(line).items() if choice[0] not in self.names)
-            by_example.setdefault(others, []).append(line)
-        for others, lines in list(by_example.items())[:MAX_EXAMPLES]:
+        by_example: dict[tuple[tuple[str, int], ...], list[Failure]] = {}
+        for failure in self.failures:
+            others = tuple(choice for choice in self.get_example(failure).items() if choice[0] not in self.names)
+            by_example.setdefault(others, []).append(failure)
+        for others, failures in list(by_example.items())[:MAX_EXAMPLES]:
             with suppress(RunError):  # at another time, a choice of the example may have fewer options
-                self._search(replace(scenario, choices={**scenario.choices, **dict(others)}), self.names, lines)
+                self._search(replace(scenario, choices={**scenario.choices, **dict(others)}), self.names, failures)
 
     def _draw_map(self) -> bool:
         """Draw a map if that is possible, and return whether it has the ranges of all failures."""
         # A failure of availability has no schedules, and merging does not keep it.
-        mapped = [line for line in self.lines if self.checked.failing[line].schedules]
+        mapped = [failure for failure in self.failures if self.checked.failing[failure].schedules]
         if len(self.names) > 2 or not mapped:
             return False
         drawing = try_map(self.names, self.work, self.progress)
-        if drawing is None or mapped != self.lines:
+        if drawing is None or mapped != self.failures:
             return False
 
         axes = [_Axis(name, high - low) for name, (low, high) in zip(self.names, drawing.bounds, strict=True)]
@@ -131,11 +131,11 @@ class _FailingTimes:
             axes.append(_Axis(axes[1].name, axes[0].length + axes[1].length, axes[0].name))
         for ending, piece in drawing.list_pieces():
             ranges = negate(piece.first) if drawing.summed else piece.first, piece.second, piece.apart
-            for line, (axis, bounds) in product(ending.outcome.failures, zip(axes, ranges, strict=False)):
-                self.ranges.setdefault(line, {}).setdefault(axis, []).append(bounds)
+            for failure, (axis, bounds) in product(ending.outcome.failures, zip(axes, ranges, strict=False)):
+                self.ranges.setdefault(failure, {}).setdefault(axis, []).append(bounds)
         return True
 
-    def _search(self, scenario: Scenario, only: list[str] | None, lines: list[str]) -> bool:
+    def _search(self, scenario: Scenario, only: list[str] | None, failures: list[Failure]) -> bool:
         """Add the ranges of these failures, and return whether every schedule was seen."""
         search = PathSearch(
             scenario,
@@ -148,22 +148,22 @@ class _FailingTimes:
         for _, leaf in zip(range(limit), search.explore_branches(), strict=False):
             self.progress(0, search.left)
             if leaf is not None:
-                self._add(leaf, lines)
+                self._add(leaf, failures)
         return not (search.left or search.reasons)
 
-    def _add(self, leaf: Leaf, lines: list[str]) -> None:
-        failures = leaf.outcome().failures
+    def _add(self, leaf: Leaf, failures: list[Failure]) -> None:
+        own = leaf.outcome().failures
         expect = self.scenario.expect
         unavailable = []
         if expect.has_availability:
             unavailable = [each.key for each in availability_failures(expect, Verdict(leaf.history()).availability)]
-        found = [line for line in lines if line in failures or get_failure(line).key in unavailable]
+        found = [failure for failure in failures if failure in own or failure.key in unavailable]
 
         projected = self._project(leaf) if found else {}
-        for line in found:
-            known = self.ranges.setdefault(line, {axis: [] for axis in projected})
+        for failure in found:
+            known = self.ranges.setdefault(failure, {axis: [] for axis in projected})
             # An axis that a failing run lacks is no condition for the failure.
-            self.ranges[line] = {axis: known[axis] + projected[axis] for axis in known if axis in projected}
+            self.ranges[failure] = {axis: known[axis] + projected[axis] for axis in known if axis in projected}
 
     def _project(self, leaf: Leaf) -> dict[_Axis, list[Range]]:
         """Return the values that the leaf's runs have on each axis."""
@@ -180,12 +180,12 @@ class _FailingTimes:
             projected[axis] = [(-zone.bound(first, second), zone.bound(second, first)) for zone in zones]
         return projected
 
-    def choose_axis(self, line: str) -> tuple[_Axis, list[Range]] | None:
+    def choose_axis(self, failure: Failure) -> tuple[_Axis, list[Range]] | None:
         """Return the axis that confines the failure most, with its ranges. None if any value can fail."""
-        merged = ((axis, merge_ranges(ranges)) for axis, ranges in self.ranges.get(line, {}).items())
+        merged = ((axis, merge_ranges(ranges)) for axis, ranges in self.ranges.get(failure, {}).items())
         confining = ((axis, ranges) for axis, ranges in merged if ranges and _measure(ranges) < axis.length)
         # If the example needs an optional fault, a condition that does not name the fault would mislead.
-        if faults := [name for name in self.get_example(line) if name in fault_choices(self.scenario)]:
+        if faults := [name for name in self.get_example(failure) if name in fault_choices(self.scenario)]:
             times = {"/at/".join(name.rsplit("/", 1)) for name in faults}
             confining = (each for each in confining if each[0].name in times)
         return min(confining, key=lambda each: _measure(each[1]) / each[0].length, default=None)

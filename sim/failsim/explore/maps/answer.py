@@ -61,8 +61,8 @@ def answer_from_probes(work: CheckJob, drawn: ProbedPicture, at_most: int) -> Ch
 
 
 def _fails_on_all_clusters(run: RunResult, work: CheckJob) -> bool:
-    lines = run.verdict().failure_lines
-    return bool(lines) and all(map(judge_run(run, work).is_certain, lines))
+    failures = run.verdict().failure_records
+    return bool(failures) and all(map(judge_run(run, work).is_certain, failures))
 
 
 def _adds_no_doubt(run: Verdict) -> bool:
@@ -87,7 +87,7 @@ def with_picture(checked: Check, drawn: ProbedPicture | None) -> Check:
     outcome = summarize_outcome(drawn.example.verdict())
     shown = make_example(checked.job, drawn.example)
 
-    def illustrate(examples: dict[str, CheckedOutcome], names: Iterable[str]) -> dict[str, CheckedOutcome]:
+    def illustrate[Key](examples: dict[Key, CheckedOutcome], names: Iterable[Key]) -> dict[Key, CheckedOutcome]:
         typical = {
             name: replace(examples[name], replay=shown.replay, departures=shown.departures)
             for name in names

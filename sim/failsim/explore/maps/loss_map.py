@@ -44,12 +44,12 @@ from failsim.history.notes import (
     SLOW_EDIT,
     ScenarioNote,
     ScenarioNotes,
-    merge_notes,
     notes_to_json,
     select_assumptions,
     select_warnings,
 )
 from failsim.json_types import Frozen, JsonObject
+from failsim.judge.failures.failure import Failure
 from failsim.judge.failures.uncertainty import CERTAIN
 from failsim.judge.findings.warnings import list_unchecked_losses, list_unreached
 from failsim.judge.loss_picture import LossPicture
@@ -80,14 +80,14 @@ class LossMap(SearchResult, kw_only=True):
     parts: tuple[FateRegion, ...]
     summed: bool
     schedules: int
-    recorded_lines: tuple[str, ...] = ()
+    failing: tuple[Failure, ...] = ()
     interrupted: bool = False
     deciding: ScenarioNotes = ()  # the assumed settings that change the result of a sample of timings
     picture: LossPicture | None = None  # of a complete map with one window
 
     @property
-    def unmet_lines(self) -> tuple[str, ...]:
-        return self.recorded_lines
+    def unmet(self) -> tuple[Failure, ...]:
+        return self.failing
 
     def list_tested_assumptions(self) -> ScenarioNotes:
         return self.deciding
@@ -145,7 +145,7 @@ class LossMap(SearchResult, kw_only=True):
             "regions": [self._region_to_json(part) for part in self.parts],
             **({"picture": self.picture.to_json()} if self.picture else {}),
             **entries_to_json(passed_over=self.unresolved),
-            **notes_to_json(merge_notes(*self.scenario.notes, *self.assumed_settings), self.all_warnings),
+            **notes_to_json(self.scenario_notes, self.all_warnings),
         }
 
     def _region_to_json(self, part: FateRegion) -> JsonObject:
@@ -198,7 +198,7 @@ def loss_map(
     if not (drawing.bounds or unfinished):
         raise MapError(f"no run has {' and '.join(names)}; {_suggest_names(drawing.drawn)}")
     is_whole = not unfinished
-    failing = dict.fromkeys(line for ending in drawing.pieces for line in ending.outcome.failures)
+    failing = dict.fromkeys(each for ending in drawing.pieces for each in ending.outcome.failures)
 
     uncertainty = CERTAIN
     expect = scenario.expect
@@ -212,7 +212,7 @@ def loss_map(
         uncertainty = checked.uncertainty
         interrupted = checked.interrupted
         estimate = checked.estimate if limits else NO_ESTIMATE
-        failing |= {line: None for line, outcome in checked.failing.items() if not outcome.schedules}
+        failing |= {each: None for each, outcome in checked.failing.items() if not outcome.schedules}
         drawing.accounts.unresolved |= dict.fromkeys(checked.unresolved)
         unfinished += tuple(line for line in checked.unfinished if line not in unfinished)
 
@@ -220,12 +220,12 @@ def loss_map(
     default = work.rerun().verdict()
     sampled = work.changed(failure_rates=())
     examples = (make_choice_source(scenario, seed) for seed in (None, 0, 1, 2))
-    lines = tuple(filter(uncertainty.is_certain, failing))
-    skipped = DURATION_KEYS if lines and not interrupted and _fails_if_slow(drawing, work) else ()
+    certain = tuple(filter(uncertainty.is_certain, failing))
+    skipped = DURATION_KEYS if certain and not interrupted and _fails_if_slow(drawing, work) else ()
 
     drawn = draw_phases(work)
     suspects = drawn.search.slow_runs if drawn else ()
-    slow_losses = () if lines else warn_of_slow_loss(work, [(work.pin({}), default)], suspects)
+    slow_losses = () if certain else warn_of_slow_loss(work, [(work.pin({}), default)], suspects)
     return LossMap(
         scenario=scenario,
         policy=policy,
@@ -236,7 +236,7 @@ def loss_map(
         picture=_choose_picture(drawing, drawn, scenario) if is_whole else None,
         schedules=drawing.schedules,
         left=(*unfinished, *map(describe_unresolved, unresolved)),
-        recorded_lines=lines,
+        failing=certain,
         interrupted=interrupted,
         unresolved=unresolved,
         assumed_settings=select_assumptions(*default.scenario_notes, *drawing.accounts.assumed_settings),

@@ -35,7 +35,6 @@ from failsim.explore.maps.areas import ConvexArea, add_piece, have_overlap, subt
 from failsim.explore.maps.drawing import OFF_MAP, Drawing, Ending, MapError, SumNeeded
 from failsim.explore.runs.accounts import MergedAccounts
 from failsim.judge.failures.failure_wording import Wanted
-from failsim.judge.failures.stored_failures import get_failure
 from failsim.syntax.sequences import without_keys
 
 REDUCTIONS = frozenset({Reduction.STATES, Reduction.TIES, Reduction.WRITES})
@@ -152,7 +151,7 @@ class _MapMerging(MergingSearch):
         self.is_orphaned |= _is_orphaned(run.world)
         ending = self._drawing.make_ending(judge_ended_outcome(run, self.accounts), run.missed)
         # The description of an unexpected anomaly has a version number, which merging changes.
-        if any(get_failure(line).kind is Wanted.NO_ANOMALY for line in ending.outcome.failures):
+        if any(each.kind is Wanted.NO_ANOMALY for each in ending.outcome.failures):
             raise MapError
         self.endings.setdefault(self._current, set()).add(ending)
         for area in self._drawing.list_areas(self.path.region):

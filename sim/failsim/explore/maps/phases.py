@@ -40,7 +40,7 @@ from failsim.explore.runs.pinned_scenario import ALTERNATIVES
 from failsim.explore.runs.rerun import RunResult
 from failsim.history import events
 from failsim.history.fates import LOSSES, Fate
-from failsim.judge.failures.failure import Subject
+from failsim.judge.failures.failure import Failure, Subject
 from failsim.judge.outages.estimate import Unmeasured
 from failsim.judge.shown_failures import is_detail
 from failsim.judge.tracking.history_index import HistoryIndex
@@ -192,7 +192,7 @@ class PhaseSearch:
         self.view = View(frozenset(axis.step for axis in axes), follows_writes=follows_writes)
 
         self.timelines: list[Timeline] = []
-        self.runs: dict[tuple[Findings, tuple[str, ...]], RunResult] = {}
+        self.runs: dict[tuple[Findings, tuple[Failure, ...]], RunResult] = {}
         self.slow_runs: list[SlowRun] = []
         self.examples: dict[Row, WriteVerdict] = {}
         self.partly_lost: set[Row] = set()
@@ -309,7 +309,7 @@ class PhaseSearch:
             ):
                 self.is_punctual &= len(self.axes) > 1
             if not reference.durations:
-                self.runs.setdefault((found, verdict.failure_lines), result)
+                self.runs.setdefault((found, verdict.failure_records), result)
             elif any(each.fails for each in found):
                 self.slow_runs.append(SlowRun(reference.durations, result.taken))
             findings |= found

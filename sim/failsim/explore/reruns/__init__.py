@@ -28,8 +28,8 @@ The table also has the reruns that are in other folders of `explore`. `failing_t
 | `chance`               | Did a tie-breaker decide this run? | x   |        |       | x    |      |       |         |
 | `dependencies`         | Does an engine setting decide?     | -v  |        |       |      |      |       |         |
 
-Columns:  `check` is also `failsim.check`, which skips step 4 with `details=False`. `init` is `init --suite --check`.
-          `test` is `report --check` and `pytest --failsim-check`, which are a `run` without those options. A test skips
+Columns:  `check` is also `failsim.check`, which skips step 4 with `details=False`. `init` is `init --suite`.
+          `test` is `run`, `report` and pytest. With one timing, they are the column `run`. A test skips
           `chance` after a proof, and in a large cluster. After a suite's proof, `deciding` repeats only one timing.
           A loss map makes only `slow_end` and `deciding`.
           No step applies to the cases of a procedure, for which `runbook` has its own searches.

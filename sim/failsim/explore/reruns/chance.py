@@ -16,6 +16,7 @@ from failsim.explore.runs.deviations import describe_deviations
 from failsim.explore.runs.job import Job
 from failsim.explore.runs.rerun import RunResult
 from failsim.json_types import Frozen, JsonObject
+from failsim.judge.failures.failure import Failure
 from failsim.judge.shown_failures import describe_failure
 from failsim.scenario.model import Fault, Scenario
 from failsim.syntax.reprs import make_repr
@@ -110,8 +111,8 @@ def find_chances(job: Job, result: RunResult) -> tuple[Chance, ...]:
             if failed.keys() != original_failures.keys():
                 # The new failures come first.
                 order = sorted(failed, key=lambda expectation: expectation in original_failures)
-                lines = tuple(failed[expectation] for expectation in order)
-                worded = tuple(describe_failure(other.verdict(), line) for line in lines[:1])
+                lines = tuple(str(failed[expectation]) for expectation in order)
+                worded = tuple(describe_failure(other.verdict(), failed[expectation]) for expectation in order[:1])
                 departure = _describe_option(scenario, kind, name, option)
                 setting = (
                     HEALTH_CHECK if name.startswith(("health-default/", f"timeout-varies/{HEALTH_CHECK}/")) else ""
@@ -133,9 +134,9 @@ def _list_other_options(scenario: Scenario, result: RunResult, kind: ChanceKind)
             yield from ((name, option) for option in range(options) if option != result.taken.get(name, 0))
 
 
-def _index_failures(result: RunResult) -> dict[str, str]:
-    """Return the line of each failed expectation, keyed by the expectation alone."""
-    return {failure.key: str(failure) for failure in result.verdict().failed}
+def _index_failures(result: RunResult) -> dict[str, Failure]:
+    """Return each failed expectation, keyed by the expectation alone."""
+    return {failure.key: failure.shared for failure in result.verdict().failed}
 
 
 def _describe_option(scenario: Scenario, kind: ChanceKind, name: str, option: int) -> str:

@@ -136,7 +136,7 @@ def _all_pass(runs: Iterable[Verdict]) -> bool:
 
 def _rank(run: Verdict) -> bool | None:
     """The result of a run without its doubts, which are not a matter of the setting."""
-    return False if run.failure_lines else run.meets_expectations
+    return False if run.failure_records else run.meets_expectations
 
 
 def _run_examples(
@@ -203,8 +203,8 @@ def _compare_verdicts(stated: Sequence[Verdict], others: Sequence[Verdict], scop
         return Effect(describe_outcome(()) + scope)
     if (end := after.monitor.end) and end.unfinished:
         return Effect(f"the run ends before {end.unfinished[0]} completes")
-    lines = [failure.general if failure.subject is Subject.ROLES else str(failure) for failure in after.failed]
-    text = describe_outcome([describe_failure(after, line) for line in lines or after.failure_lines])
+    failures = [each.general if each.subject is Subject.ROLES else each.shared for each in after.failed]
+    text = describe_outcome([describe_failure(after, each) for each in failures or after.failure_records])
     return Effect(text, breaks_pass=_rank(before) is True and not _may_have_waited(after))
 
 

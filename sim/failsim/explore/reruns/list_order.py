@@ -84,7 +84,7 @@ def note_list_order(checked: Check, progress: Progress) -> Check:
             reordered = replace(scenario, cluster=plan)
             other = check(reordered, policy=checked.policy, until=checked.until, progress=limit, only_expected=True)
             checked = replace(checked, interrupted=other.interrupted)
-            if passes and other.held_to(Standard.FINDINGS).failure_lines:
+            if passes and other.held_to(Standard.FINDINGS).failure_records:
                 return doubt(assumed, order)
             if other.finds_no_failure and not passes:
                 return assume(assumed, f"in the order {', '.join(order)}, the check passes")

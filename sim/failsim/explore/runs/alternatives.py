@@ -174,7 +174,7 @@ def summarize_run(verdict: Verdict) -> Summary:
         if label not in findings or (findings[label].survives and not accepted):
             outcome = f"{write.fate} ({write.cause})" if write.cause else str(write.fate)
             findings[label] = Finding(outcome, accepted, write.location, write.command)
-    return Summary(verdict.passed, verdict.failure_lines, findings, verdict.undecided)
+    return Summary(verdict.passed, verdict.failure_records, findings, verdict.undecided)
 
 
 def is_unsettled(scenario: Scenario, key: KeyPath) -> bool:

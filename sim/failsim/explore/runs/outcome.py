@@ -20,13 +20,14 @@ from failsim.history.events import QuorumOwner
 from failsim.history.fates import Cause, Fate
 from failsim.history.notes import IGNORED_SETTING, ScenarioNotes, select_assumptions, select_copy_warnings
 from failsim.json_types import Frozen, JsonObject
+from failsim.judge.failures.failure import Failure
 from failsim.judge.findings.warnings import list_failed_steps, list_unchecked_state, list_unreached
 from failsim.judge.outages.availability import Availability, RoleAvailability
 from failsim.judge.outages.parts import FaultsAndEffect, describe_parts, separate_faults
 from failsim.judge.outages.phases import select_events
 from failsim.judge.verdict import Verdict
 from failsim.scenario.model import Scenario
-from failsim.syntax.sequences import distinct
+from failsim.syntax.sequences import distinct, group_pairs
 
 QUORUM = ""
 """The subject of a loss of quorum, where other subjects are the names of roles."""
@@ -37,10 +38,10 @@ class Outcome(Frozen, array_like=True):
 
     writes: tuple[tuple[str, tuple[Fate, ...], tuple[Cause, ...]], ...] = ()
     anomalies: tuple[str, ...] = ()
-    failures: tuple[str, ...] = ()
+    failures: tuple[Failure, ...] = ()
 
 
-OutcomeValues = Callable[[Outcome], Iterable[str]]
+type OutcomeValues[Value] = Callable[[Outcome], Iterable[Value]]
 """Selects the values of an outcome under which it is counted, such as its anomalies."""
 
 
@@ -53,13 +54,9 @@ def list_causes(label: str, outcome: Outcome) -> list[str]:
     return [cause for name, _, causes in outcome.writes if name == label for cause in causes]
 
 
-def group_outcomes(outcomes: Iterable[Outcome], aspect: OutcomeValues) -> dict[str, list[Outcome]]:
+def group_outcomes[Value](outcomes: Iterable[Outcome], aspect: OutcomeValues[Value]) -> dict[Value, list[Outcome]]:
     """Return the outcomes that have each value of an aspect, in their given order."""
-    groups: dict[str, list[Outcome]] = {}
-    for outcome in outcomes:
-        for value in aspect(outcome):
-            groups.setdefault(value, []).append(outcome)
-    return groups
+    return group_pairs((value, outcome) for outcome in outcomes for value in aspect(outcome))
 
 
 class RunFigures(Frozen, array_like=True):

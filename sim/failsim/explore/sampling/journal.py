@@ -21,6 +21,7 @@ from msgspec.structs import replace
 from failsim.explore.runs.outcome import SeedBatch
 from failsim.files.folders import make_folder
 from failsim.json_types import Frozen, encode_text
+from failsim.judge.failures.stored_failures import read_line
 
 FORMAT = 1
 NAME = "sweep.log"
@@ -115,7 +116,7 @@ class SweepJournal:
             self._append(msgspec.json.encode(self._header))
             self._headers[series] = self._header
         self.batches.append(batch)
-        self._append(msgspec.json.encode(replace(batch, series=series), enc_hook=encode_text))
+        self._append(_encode_batch(replace(batch, series=series)))
 
     def missing(self, seeds: int) -> list[tuple[int, int]]:
         """The ranges of seeds below `seeds` that have not been run, as (first, end)."""
@@ -180,9 +181,17 @@ def _find_gaps(batches: list[SeedBatch], seeds: int) -> list[tuple[int, int]]:
     return [(first, end) for first, end in (*gaps, (next_seed, seeds)) if first < end]
 
 
+def _encode_batch(batch: SeedBatch) -> bytes:
+    """A journal stores each failure as its line."""
+    outcomes = [(each.writes, each.anomalies, list(map(str, each.failures))) for each in batch.outcomes]
+    return msgspec.json.encode(replace(batch, outcomes=outcomes), enc_hook=encode_text)
+
+
 def _decode_batch(line: bytes) -> SeedBatch | None:
     """Decode a batch. Return None if it has data that this release does not know."""
     try:
-        return msgspec.json.decode(line, type=SeedBatch)
-    except msgspec.MsgspecError:
+        first, stored, *rest = msgspec.json.decode(line)
+        outcomes = [(writes, anomalies, list(map(read_line, lines))) for writes, anomalies, lines, *_ in stored]
+        return msgspec.convert((first, outcomes, *rest), SeedBatch, str_keys=True)
+    except msgspec.MsgspecError, TypeError, ValueError:
         return None

@@ -55,24 +55,24 @@ class WriteTarget(Frozen):
 
 
 class FailureTarget(Frozen):
-    """An expectation that fails with this message. `stated`: the scenario's `expect:` section.
+    """An expectation that fails in this way. `stated`: the scenario's `expect:` section.
 
     `causes`: for an expectation of availability, the causes of the outages that fail it (`find_outage_causes`).
     `is_outvoted`: running nodes stopped for lack of votes. Without it, any loss of quorum shrinks to one crashed node.
     """
 
-    line: str
+    failure: records.Failure
     stated: JsonObject
     causes: frozenset[OutageCause] = frozenset()
     is_outvoted: bool = False
 
     def shown_by(self, verdict: Verdict) -> bool:
-        is_failed = self.line in verdict.failure_lines or self.line in map(_identify, verdict.failed)
-        return is_failed and _describe_failure(verdict, self.line, self.stated) == self
+        is_failed = self.failure in verdict.failure_records or self.failure in map(_identify, verdict.failed)
+        return is_failed and _describe_failure(verdict, self.failure, self.stated) == self
 
     @property
     def title(self) -> str:
-        return f"An expectation fails: {self.line}"
+        return f"An expectation fails: {self.failure}"
 
     def expected(self, _: Verdict) -> Expected:
         """Add nothing to the scenario's own expectations."""
@@ -80,7 +80,7 @@ class FailureTarget(Frozen):
 
     def story(self, verdict: Verdict) -> tuple[str, ...]:
         """Return the explanation of the outages, or else of the first write that went wrong."""
-        reasons = distinct(f"Outage: {outage.reason}." for outage in _list_outages(verdict, self.line))
+        reasons = distinct(f"Outage: {outage.reason}." for outage in _list_outages(verdict, self.failure))
         return tuple(reasons) or _explain_first_loss(verdict)
 
 
@@ -110,25 +110,25 @@ class AnomalyTarget(Frozen):
 ShrinkTarget = WriteTarget | FailureTarget | AnomalyTarget
 
 
-def _identify(failure: records.Failure) -> str:
-    """Return a failure's line without the number and the time of its step, which shrinking changes."""
-    return str(failure if failure.at is None else failure.with_facts(name="", step=0, at=None))
+def _identify(failure: records.Failure) -> records.Failure:
+    """Return a failure without the number and the time of its step, which shrinking changes."""
+    return failure.shared if failure.at is None else failure.untimed.with_facts(name="", step=0)
 
 
-def _describe_failure(verdict: Verdict, line: str, stated: JsonObject) -> FailureTarget:
-    causes = find_outage_causes(verdict, line)
+def _describe_failure(verdict: Verdict, target: records.Failure, stated: JsonObject) -> FailureTarget:
+    causes = find_outage_causes(verdict, target)
     event_ids = (event.event_id for event in verdict.history if isinstance(event, events.EventLog))
-    return FailureTarget(line, stated, causes, OutageCause.QUORUM_LOST in causes and QUORUM_LOST in event_ids)
+    return FailureTarget(target, stated, causes, OutageCause.QUORUM_LOST in causes and QUORUM_LOST in event_ids)
 
 
-def find_outage_causes(verdict: Verdict, line: str) -> frozenset[OutageCause]:
+def find_outage_causes(verdict: Verdict, target: records.Failure) -> frozenset[OutageCause]:
     """Return the causes of the outages behind a failed expectation; none if it is not about availability."""
-    return frozenset(outage.cause for outage in _list_outages(verdict, line))
+    return frozenset(outage.cause for outage in _list_outages(verdict, target))
 
 
-def _list_outages(verdict: Verdict, line: str) -> tuple[Outage, ...]:
+def _list_outages(verdict: Verdict, target: records.Failure) -> tuple[Outage, ...]:
     """Return the losses of quorum, or the role's outages. If the role is still down, only the last one counts."""
-    failure = next((failure for failure in verdict.failed if _identify(failure) == line), None)
+    failure = next((failure for failure in verdict.failed if _identify(failure) == target), None)
     if failure is not None and failure.at is not None:  # a step sees the outages of its own time
         begun = (outage for outages in verdict.outages.values() for outage in outages if outage.start <= failure.at)
         return tuple(outage for outage in begun if outage.end is None or outage.end > failure.at)
@@ -155,8 +155,8 @@ def choose_target(verdict: Verdict, stated: JsonObject, write: str | None) -> tu
     if write is not None:
         return _make_write_target(verdict, _find_write(verdict, write))
     if verdict.failures:
-        line = _identify(verdict.failed[0]) if verdict.failed else verdict.failure_lines[0]
-        return _describe_failure(verdict, line, stated), None
+        target = _identify(verdict.failed[0]) if verdict.failed else verdict.failure_records[0]
+        return _describe_failure(verdict, target, stated), None
 
     expect = verdict.begin.expect
     for label in expect.writes:

@@ -10,21 +10,18 @@ A *line* is a failure as text. Its parts have these names:
 Decide by a record's fields, not by its words. Three things do depend on the words:
 - `Failure.key` contains the phrase for the expectation. Users store keys, so that phrase must not change.
 - `Failure.when` removes the punctuation from `condition`, which exists only as text.
-- A failure that has only words (`is_message`) is compared by them. `stored_failures` reads such lines from files.
-
-`FailureLine` and `Failure` construct each other, so they share this module.
+- A failure that has only words is compared by them. `stored_failures` reads such lines from files.
 """
 
 from __future__ import annotations
 
 from collections.abc import Iterable
 from enum import StrEnum
-from functools import cached_property
-from typing import Self
 
 from msgspec.structs import replace
 
 from failsim.history.account import Location
+from failsim.history.context_json import SavedAsText
 from failsim.history.fates import Cause, Fate
 from failsim.history.notes import ScenarioNote
 from failsim.json_types import Frozen
@@ -48,7 +45,7 @@ class Subject(StrEnum):
     NODES = "nodes"
 
 
-class Failure(Frozen, omit_defaults=True):
+class Failure(Frozen, SavedAsText, omit_defaults=True):
     """One expectation that does not hold. A field that its `kind` and `finding` do not use keeps its default.
 
     Make it with `of`, and change it with `with_facts`. Both derive `why` and `expectation` from the other fields.
@@ -102,11 +99,6 @@ class Failure(Frozen, omit_defaults=True):
         return replace(changed, expectation="" if has_none else expectation, why=why)
 
     @property
-    def is_message(self) -> bool:
-        """Whether it has only its words."""
-        return self.kind is Wanted.OTHER and self.finding is Found.NOTHING
-
-    @property
     def heading(self) -> tuple[str, ...]:
         """The subject and the name, as far as a line shows them."""
         return tuple(filter(None, ("" if self.subject is Subject.STEPS else self.subject, self.name)))
@@ -131,65 +123,34 @@ class Failure(Frozen, omit_defaults=True):
         return self.condition[2:-1] if self.condition.startswith(" (") else self.condition.lstrip(", ")
 
     @property
-    def untimed(self) -> str:
-        """The line without its time, under which a search or a sweep counts it."""
-        return str(replace(self, at=None))
+    def shared(self) -> Failure:
+        """The failure without its write and location, which differ between the runs that fail in the same way."""
+        return replace(self, location=None, write=None)
 
     @property
-    def general(self) -> str:
-        """The line without what one run found, so that it stands for every run that fails the expectation."""
+    def untimed(self) -> Failure:
+        """The failure without its time, under which a search or a sweep counts it."""
+        return replace(self.shared, at=None)
+
+    @property
+    def general(self) -> Failure:
+        """The failure without what one run found, so that it stands for every run that fails the expectation."""
         if self.kind is Wanted.OTHER:
-            return str(self)
-        return str(self.with_facts(finding=Found.NOTHING, found="", amount=0, detail=""))
+            return self.shared
+        return self.shared.with_facts(finding=Found.NOTHING, found="", amount=0, detail="")
 
     def __str__(self) -> str:
-        return FailureLine(self)
+        return word_line(self)
 
 
-# --- a line that keeps its record ---
-
-
-class FailureLine(str):
-    """A failure in a public field that holds text. Two that have facts are equal only if those are.
-
-    The record lacks the write and its location, which differ between the runs that fail in the same way.
-    """
-
-    failure: Failure
-
-    def __new__(cls, failure: Failure) -> Self:
-        line = super().__new__(cls, word_line(failure))
-        line.failure = replace(failure, location=None, write=None)
-        return line
-
-    def __reduce__(self) -> tuple[object, ...]:
-        return FailureLine, (self.failure,)
-
-    def __eq__(self, other: object) -> bool:
-        if not isinstance(other, FailureLine):
-            return super().__eq__(other)
-        if self.failure.is_message or other.failure.is_message:
-            return super().__eq__(other) and self.failure.why == other.failure.why
-        return self.failure == other.failure
-
-    def __ne__(self, other: object) -> bool:
-        return not self == other
-
-    __hash__ = str.__hash__  # so that users can still look it up by its text
-
-    @cached_property
-    def key(self) -> str:
-        return self.failure.key
-
-
-def fail_warnings(notes: Iterable[ScenarioNote], *, advice: bool = True) -> tuple[str, ...]:
+def fail_warnings(notes: Iterable[ScenarioNote], *, advice: bool = True) -> tuple[Failure, ...]:
     """Return the failure that each warning is under `--strict`.
 
     Omit the advice if the test also fails for another reason: to accept the warning would then only weaken the test.
     """
     notes = notes if advice else (note.with_parts(advice="") for note in notes)
     return tuple(
-        str(Failure.of(Subject.STEPS, "", Wanted.NO_WARNING, Found.MESSAGE, expected=(note.code,), detail=note.message))
+        Failure.of(Subject.STEPS, "", Wanted.NO_WARNING, Found.MESSAGE, expected=(note.code,), detail=note.message)
         for note in notes
     )
 

@@ -11,7 +11,7 @@ from msgspec.structs import replace
 
 from failsim.history.events import EXPECTED, ON_NODE, Mismatch
 from failsim.history.fates import Cause
-from failsim.judge.failures.failure import Failure, FailureLine, Subject
+from failsim.judge.failures.failure import Failure, Subject
 from failsim.judge.failures.failure_wording import Found, Wanted
 
 NEVER_COMPLETED = "never completed, or was never run because of one that did not"
@@ -27,9 +27,8 @@ _NAMES = {
 """The part of a name in `roles.csv` after the topic, unless the failure is that of a stated expectation."""
 
 
-def name_failure(line: str) -> str:
+def name_failure(failure: Failure) -> str:
     """Return a failure's name in `roles.csv`, without the figures that depend on the timing: `roles: Shop`."""
-    failure = get_failure(line)
     if failure.kind is Wanted.NO_WARNING:
         return f"warning ({failure.expected[0]})"
     if failure.kind in (Wanted.OTHER, Wanted.COMPLETION, Wanted.NO_ANOMALY):
@@ -44,14 +43,9 @@ def name_failure(line: str) -> str:
     return ": ".join(failure.topic)
 
 
-def fails_anyway(role: str, failures: Iterable[str]) -> bool:
+def fails_anyway(role: str, failures: Iterable[Failure]) -> bool:
     """Whether the role fails for another reason than its outage limits, which then say nothing more."""
     return f"{Subject.ROLES}: {role}" in map(name_failure, failures)
-
-
-def get_failure(line: str) -> Failure:
-    """Return the record of a line. Plain text comes from a file or from a user's program, and is read."""
-    return line.failure if isinstance(line, FailureLine) else _read_line(line)
 
 
 def read_mismatch(unmet: Mismatch, step: int = 0) -> Failure:
@@ -76,7 +70,7 @@ def read_mismatch(unmet: Mismatch, step: int = 0) -> Failure:
     )
 
 
-def _read_line(line: str) -> Failure:
+def read_line(line: str) -> Failure:
     """Recover the facts that decisions need. The others stay part of `found` or `why`, so that no text is lost."""
     if parts := re.fullmatch(r"(?s)warning \(([\w-]+)\): (.*)", line):
         return Failure.of(Subject.STEPS, "", Wanted.NO_WARNING, Found.MESSAGE, expected=(parts[1],), detail=parts[2])

@@ -14,8 +14,7 @@ from msgspec.structs import replace
 from failsim.history.account import DISPUTED, GUESSED, Entries, Entry, Location, Statement, Status
 from failsim.history.questions import Question
 from failsim.json_types import Frozen, JsonObject
-from failsim.judge.failures.failure import Subject
-from failsim.judge.failures.stored_failures import get_failure
+from failsim.judge.failures.failure import Failure, Subject
 from failsim.judge.result import Result
 from failsim.judge.wording import join_with_and
 from failsim.syntax.sequences import distinct, group_pairs
@@ -47,13 +46,13 @@ class Summary(Frozen):
     """The result of a run or a check. `failures`: without counts. `left`: why it is inconclusive."""
 
     passed: Result
-    failures: tuple[str, ...]
+    failures: tuple[Failure, ...]
     findings: Mapping[str, Finding]
     left: tuple[str, ...] = ()
 
     @property
     def failing(self) -> frozenset[str]:
-        return frozenset(map(get_failure_subject, self.failures))
+        return frozenset(failure.key for failure in self.failures)
 
     @property
     def losing(self) -> frozenset[str]:
@@ -121,7 +120,7 @@ class AllCases(Frozen, kw_only=True):
     questions: tuple[Question, ...]
     answers: dict[str, str]
     account: Entries
-    more_failures: tuple[str, ...] = ()
+    more_failures: tuple[Failure, ...] = ()
     conditions: tuple[tuple[Location, str], ...] = ()
     rollback: Rollback | None = None
     unfinished: tuple[UnfinishedWork, ...] = ()
@@ -161,9 +160,9 @@ class Uncertainty(Frozen, kw_only=True):
     unconfirmed: bool = False
     cases: AllCases | None = None
 
-    def is_certain(self, failure: str) -> bool:
+    def is_certain(self, failure: Failure) -> bool:
         """Whether a failure occurs in every alternative."""
-        return not self.alternatives or get_failure_subject(failure) in self.shared
+        return not self.alternatives or failure.key in self.shared
 
     def guessed(self, inferred: tuple[str, ...], init_command: str, *, passed: Result) -> Uncertainty:
         """Add the assumptions of a guessed cluster, if there are any. `passed`: the result without them."""
@@ -296,7 +295,7 @@ def _outcome(summary: Summary, disputed: frozenset[str], shared: frozenset[str])
         parts.append(f"the {noun} of {join_with_and(labels)} {verb} {outcome}")
 
     reported = shared | {f"{Subject.WRITES}: {label}" for label in disputed}
-    others = (failure for failure in map(get_failure, summary.failures) if failure.key not in reported)
+    others = (failure for failure in summary.failures if failure.key not in reported)
     # A command is shown like a step, without its subject.
     parts += [
         str(replace(each, subject=Subject.STEPS) if each.subject is Subject.COMMANDS else each) for each in others
@@ -304,8 +303,3 @@ def _outcome(summary: Summary, disputed: frozenset[str], shared: frozenset[str])
     if summary.passed is None:
         parts += summary.left[:1]
     return "; ".join(parts) or ("nothing fails" if summary.passed else "nothing else fails")
-
-
-def get_failure_subject(failure: str) -> str:
-    """The `Failure.key` of a line."""
-    return get_failure(failure).key

@@ -8,8 +8,8 @@ from failsim.history.account import Location
 from failsim.history.fates import Cause
 from failsim.history.notes import ScenarioNote, make_note
 from failsim.json_types import Frozen, JsonObject
+from failsim.judge.failures.failure import Failure
 from failsim.judge.failures.failure_wording import Wanted
-from failsim.judge.failures.stored_failures import get_failure
 from failsim.judge.wording import describe_disturbance
 from failsim.syntax.note_wording import Label, NoteParts
 
@@ -32,7 +32,7 @@ class WindowKind(StrEnum):
 class LossWindow(Frozen, kw_only=True):
     """The loss of one line's changes under one disturbance.
 
-    `length`: a proven upper bound in microseconds, or None. `rules`: the ids of its findings. `failures`: its lines in
+    `length`: a proven upper bound in microseconds, or None. `rules`: the ids of its findings. `failures`: its keys in
     `Check.failing`. `tolerated`: the length is within `--tolerate`.
     """
 
@@ -40,7 +40,7 @@ class LossWindow(Frozen, kw_only=True):
     location: Location | None
     kind: WindowKind
     rules: tuple[str, ...]
-    failures: tuple[str, ...]
+    failures: tuple[Failure, ...]
     length: int | None = None
     tolerated: bool = False
 
@@ -77,16 +77,15 @@ Windows = Mapping[str, tuple[LossWindow, ...]]
 """The windows under each disturbance, by its name."""
 
 
-def may_be_unavoidable(failure: str) -> bool:
-    """Whether a line of `Check.failing` is about an unsaved write. Only its window can show that it is unavoidable."""
-    record = get_failure(failure)
-    return record.kind is Wanted.VALUE and record.cause is Cause.UNSAVED
+def may_be_unavoidable(failure: Failure) -> bool:
+    """Whether a failure is about an unsaved write. Only its window can show that it is unavoidable."""
+    return failure.kind is Wanted.VALUE and failure.cause is Cause.UNSAVED
 
 
-def list_accepted_failures(windows: Collection[LossWindow]) -> set[str]:
+def list_accepted_failures(windows: Collection[LossWindow]) -> set[Failure]:
     """The failures that only accepted losses cause."""
-    remaining = {line for window in windows if not window.tolerated for line in window.failures}
-    return {line for window in windows for line in window.failures} - remaining
+    remaining = {each for window in windows if not window.tolerated for each in window.failures}
+    return {each for window in windows for each in window.failures} - remaining
 
 
 def suggest_tolerance(windows: Iterable[LossWindow], *, or_key: bool = False) -> str:

@@ -6,6 +6,7 @@ from failsim.history.account import Entry, Location
 from failsim.history.expect import Invariant
 from failsim.history.fates import Fate
 from failsim.judge.failures.expectations import check_write, is_failing_change
+from failsim.judge.failures.failure import Failure
 from failsim.judge.fates.write_judgment import write_rule_id
 from failsim.judge.loss_windows.loss_window import LossWindow, WindowKind
 from failsim.judge.verdict import Verdict
@@ -28,7 +29,7 @@ class Loss:
     label: str
     location: Location | None
     rules: dict[str, None] = field(default_factory=dict)
-    failures: dict[str, None] = field(default_factory=dict)
+    failures: dict[Failure, None] = field(default_factory=dict)
     spans: dict[_WriteName | None, Range] = field(default_factory=dict)
     open_ended: bool = False
     only_unsaved: bool = True
@@ -66,7 +67,7 @@ class Losses:
     """The losses by line. `others`: the failures that concern no write."""
 
     by_line: dict[Location | str, Loss] = field(default_factory=dict)
-    others: dict[str, None] = field(default_factory=dict)
+    others: dict[Failure, None] = field(default_factory=dict)
     unresolved: dict[Entry, None] = field(default_factory=dict)
 
     def add(self, verdict: Verdict) -> dict[int, Loss]:

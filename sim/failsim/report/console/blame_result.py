@@ -69,7 +69,7 @@ def _show_no_loss(verdict: Verdict, out: Console) -> None:
         print_paragraph(out, f"{choose_symbols(out)['ok']} No write is lost or stranded.", style="green")
         return
     print_paragraph(out, "No write is lost or stranded, but the scenario fails:", style="bold red")
-    for failure in verdict.failure_lines:
+    for failure in verdict.failure_records:
         print_item(out, describe_failure(verdict, failure))
     print_paragraph(out, "'blame' fixes only lost writes. Use 'failsim run' to see the cause of this failure.")
 

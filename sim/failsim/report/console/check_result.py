@@ -14,7 +14,6 @@ from failsim.history.expect import Expect
 from failsim.json_types import JsonObject
 from failsim.judge.failures.failure import Failure, Subject
 from failsim.judge.failures.failure_wording import Wanted
-from failsim.judge.failures.stored_failures import get_failure
 from failsim.judge.loss_picture import read_picture
 from failsim.judge.shown_failures import is_detail
 from failsim.judge.verdict import Verdict
@@ -59,7 +58,7 @@ def show_check(
     """Print the result from its JSON document. `replay` replays a schedule to explain it."""
     file = f"{document['file']}: " if document["file"] else ""
     show_title(out, document["scenario"], f"{file}{format_count(document['schedules'], 'timing')} checked")
-    summary = get_summary(document, expect)
+    summary = get_summary(document)
     picture = read_picture(document)
     if picture:
         show_picture(picture, summary.failures, out, verbose=verbose)
@@ -87,7 +86,7 @@ def show_check(
         exploration_summary.show_availability(document, examples.tokens, out, with_coverage=with_coverage)
     show_problems(summary, out)
     if document["counterexample"]:
-        _show_counterexample(document, examples)
+        _show_counterexample(document, summary.failures[0], examples)
     show_summary(_with_remedy(summary, document, expect, has_commands=has_commands), out, verbose=verbose)
 
 
@@ -224,11 +223,11 @@ def _is_about_outage(failure: Failure) -> bool:
     return is_of_step or failure.subject in (Subject.ROLES, Subject.RESOURCES, Subject.QUORUM)
 
 
-def _show_counterexample(document: Document, examples: _Examples) -> None:
+def _show_counterexample(document: Document, first: Failure, examples: _Examples) -> None:
     """Print the outages of the run that the last line is about, and how to repeat it."""
     token = document["counterexample"]
     departures = document["counterexample_departures"]
-    if _is_about_outage(get_failure(document["failures"][0])):
+    if _is_about_outage(first):
         run = examples.replay(token)
         if departures:
             print_paragraph(examples.out, f"For example, if {join_with_and(departures)}:", hang=2)

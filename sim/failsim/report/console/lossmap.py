@@ -11,6 +11,7 @@ from rich.text import Text
 from failsim.history.expect import Expect
 from failsim.history.fates import Fate
 from failsim.json_types import JsonObject
+from failsim.judge.failures.failure import Failure
 from failsim.judge.loss_picture import LossPicture, format_cell, list_explained, read_picture
 from failsim.judge.wording import format_seconds
 from failsim.report.console.exploration_summary import is_expected_loss
@@ -44,7 +45,7 @@ MAX_REGIONS = 12
 def show_map(document: Document, cells: Cells, expect: Expect, out: Console, *, overlapping: bool) -> None:
     """Print each label's map, the regions, and any failures."""
     print_paragraph(out, document["scenario"], style="bold")
-    summary = get_summary(document, expect)
+    summary = get_summary(document)
     if picture := read_picture(document):
         show_picture(picture, summary.failures, out, verbose=True)
     else:
@@ -52,7 +53,7 @@ def show_map(document: Document, cells: Cells, expect: Expect, out: Console, *, 
     show_problems(summary, out)
 
 
-def show_picture(picture: LossPicture, failures: Sequence[str], out: Console, *, verbose: bool = False) -> None:
+def show_picture(picture: LossPicture, failures: Sequence[Failure], out: Console, *, verbose: bool = False) -> None:
     """Print the picture. If it explains one of the failures, its sentences are left to the end of the result."""
     picture = picture if verbose else picture.fit(out.width)
     print_paragraph(out, picture.caption, style="dim")

@@ -14,7 +14,6 @@ from failsim.history.notes import (
     TIMINGS,
     ScenarioNote,
 )
-from failsim.judge.result import combine_results
 from failsim.judge.verdict import Verdict
 from failsim.judge.wording import convert_long_times
 from failsim.report.console.summary import (
@@ -28,7 +27,7 @@ from failsim.report.console.summary import (
 )
 from failsim.report.console.terminal import print_item, print_paragraph, show_run
 from failsim.report.entry_text import use_step_keys
-from failsim.report.expected_failure import MarkedResult, combine_marked
+from failsim.report.expected_failure import conclude_batch
 from failsim.report.last_line import mark_run, summarize_scenarios
 from failsim.report.result_summary import Summary, is_specific, summarize_run
 from failsim.scenario.notes import note_default_release
@@ -112,7 +111,7 @@ def show_total(
         print_paragraph(out, f"For the timeline of a failure, run only its file, with your options: {command}", hang=2)
     for line in notes:
         print_paragraph(out, line, style="dim")
-    show_batch_result(out, list(map(mark_run, verdicts)), summarize_scenarios(verdicts), invalid)
+    show_last_line(out, *conclude_batch(list(map(mark_run, verdicts)), summarize_scenarios(verdicts), invalid))
 
 
 def show_shared_notes(summaries: Mapping[str, Summary], out: Console, *, verbose: bool = False) -> None:
@@ -123,15 +122,6 @@ def show_shared_notes(summaries: Mapping[str, Summary], out: Console, *, verbose
         for note in filter(_is_shared, (*summary.counted, *summary.shown, *summary.warnings))
     )
     show_notes(Summary().with_notes(starmap(_add_scope, files_of.items())), out, verbose=verbose)
-
-
-def show_batch_result(out: Console, results: Collection[MarkedResult], summary: str, invalid: Collection[str]) -> None:
-    """Print the last line for several files. An invalid one prevents a pass."""
-    passed = combine_marked(results)
-    if invalid:
-        passed = combine_results(passed, None)
-        summary += f" Not run because of errors: {', '.join(invalid)}."
-    show_last_line(out, passed, summary)
 
 
 def _add_scope(note: ScenarioNote, files: Sequence[str]) -> ScenarioNote:

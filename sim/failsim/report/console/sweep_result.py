@@ -59,7 +59,7 @@ def show_sweep(
             out.print()
     if not is_estimate:
         exploration_summary.show_availability(document, tokens, out)
-    summary = get_summary(document, expect)
+    summary = get_summary(document)
     show_problems(summary, out)
     for token in replays[:MAX_LISTED]:
         tokens.show(token)

@@ -9,9 +9,7 @@ Units:    map times are microseconds; outlines are convex polygons over one or t
 from collections.abc import Iterator, Mapping, Sequence
 
 from failsim.json_types import Document, JsonObject
-from failsim.judge.failures.stored_failures import get_failure
 from failsim.judge.loss_picture import read_picture
-from failsim.judge.shown_failures import merge_failures
 from failsim.judge.wording import convert_long_times, summarize_departures
 from failsim.report.availability.charts import chart_downtime
 from failsim.report.availability.explored import describe_explored
@@ -54,15 +52,15 @@ def render_result(document: Document, *, has_loss: bool) -> str:
 
 def _is_explained_outage(document: Document) -> bool:
     """If so, the headline and the cause name the time that matters, and the exact times would only distract."""
-    kinds = (get_failure(line).kind for line in document["failures"])
-    return bool(get_summary(document).causes) and all(kind.is_about_outages for kind in kinds)
+    summary = get_summary(document)
+    return bool(summary.causes) and all(failure.kind.is_about_outages for failure in summary.failures)
 
 
 def _describe_periods(document: Document) -> str:
     """Too much downtime has no range of times, but the check knows during which steps a fault causes it."""
     periods = [line.text for line in describe_explored(document) if line.is_problem and line.is_detail]
-    failures = list(merge_failures(document["failures"]).values())[:MAX_HEADLINE_FAILURES]
-    if not (periods and any(get_failure(line).kind.is_about_outages for line in failures)):
+    failures = get_summary(document).failures[:MAX_HEADLINE_FAILURES]
+    if not (periods and any(failure.kind.is_about_outages for failure in failures)):
         return ""
     more = " More cases are listed below." if len(periods) > MAX_HEADLINE_FAILURES else ""
     return f"An expectation can fail if {', or if '.join(periods[:MAX_HEADLINE_FAILURES])}.{more}"

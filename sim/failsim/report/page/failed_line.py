@@ -2,8 +2,6 @@
 
 from pathlib import Path
 
-from msgspec.structs import replace
-
 from failsim.judge.shown_failures import word_failure
 from failsim.judge.verdict import Verdict
 from failsim.report.page.escaping import escape_invisible
@@ -20,7 +18,7 @@ def quote_failed_line(verdict: Verdict) -> tuple[str, ...]:
     if not (verdict.failed and verdict.replay):
         return ()
     headline = find_opening(verdict).failure
-    failure = max(verdict.failed, key=lambda each: word_failure(verdict, str(each)) == headline)
+    failure = max(verdict.failed, key=lambda each: word_failure(verdict, each.shared) == headline)
     if not failure.topic:
         return ()
 
@@ -43,5 +41,5 @@ def quote_failed_line(verdict: Verdict) -> tuple[str, ...]:
     except ScenarioError, LookupError, StopIteration, UnicodeError:
         return ()
     if PLACEHOLDER.search(text):  # the file lacks the values, but the failure has them
-        text = replace(failure, at=None).general
+        text = str(failure.untimed.general)
     return escape_invisible(f"{path.name}:{line}"), escape_invisible(text)

@@ -70,7 +70,7 @@ def build_row(page: str, verdict: Verdict, others: Sequence[str]) -> IndexRow:
     roles = {name: role for name, role in verdict.availability.roles.items() if role.outages}
     down = [name for name, role in roles.items() if not role.serves_clients]
 
-    what = _summarize([state_failure(line, verdict) for line in summary.failures] or summary.unresolved)
+    what = _summarize([state_failure(each, verdict) for each in summary.failures] or summary.unresolved)
     why = "".join(summary.causes[:1])
     if opening.is_failure:
         more = len(summary.failures) - 1
@@ -108,7 +108,7 @@ def build_row(page: str, verdict: Verdict, others: Sequence[str]) -> IndexRow:
         outages,
         picture_at(verdict, opening.position) if is_drawn else None,
         list_outage_bars(verdict, as_limited=True)[:1] if is_drawn else (),
-        tuple(note.key for note in getattr(verdict, "deciding", ())),  # only a `Run` has them
+        tuple(note.key for note in verdict.deciding),
         bool(verdict.estimate.ranges),
         bool(verdict.regression_keys),
     )

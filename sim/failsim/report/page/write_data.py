@@ -42,7 +42,7 @@ def stories(verdict: Verdict) -> JsonObject:
             for each in verdict.anomalies
         ],
         "outages": [_format(line) for line in describe_availability(verdict.availability)],
-        "failures": [_format(state_failure(line, verdict)) for line in verdict.failure_lines],
+        "failures": [_format(state_failure(each, verdict)) for each in verdict.failure_records],
         **({"undecided": True} if verdict.undecided else {}),
         "expected": verdict.begin.expect != type(verdict.begin.expect)(),
     }  # fmt: skip

@@ -49,27 +49,27 @@ class Opening(Frozen):
     """A sentence for the picture, if the event itself does not explain it."""
     is_permanent: bool = False
     """Whether `what` is an outage that never ends."""
-    failure: str = ""
-    """The line of the failure that `what` explains, if it explains one."""
+    failure: Failure | None = None
+    """The failure that `what` explains, if it explains one."""
     trigger: str = ""
     """The fault or command that began the outage."""
 
     @property
     def is_failure(self) -> bool:
-        return bool(self.failure)
+        return self.failure is not None
 
 
-def find_opening(verdict: Verdict, lines: Container[str] | None = None) -> Opening:
-    """`lines`: consider only these failures."""
-    failed = (each for each in verdict.failed if lines is None or str(each) in lines)
+def find_opening(verdict: Verdict, only: Container[Failure] | None = None) -> Opening:
+    """`only`: consider only these failures."""
+    failed = (each for each in verdict.failed if only is None or each.shared in only)
     failing = [(opening, failure) for failure in failed if (opening := _open_failure(verdict, failure))]
     if failing:
         first, failure = min(failing, key=_rank_failure)
-        line = word_failure(verdict, str(failure))
-        what = first.what if failure.subject is Subject.WRITES else f"{begin_sentence(state_failure(line))}."
+        shown = word_failure(verdict, failure.shared)
+        what = first.what if failure.subject is Subject.WRITES else f"{begin_sentence(state_failure(shown))}."
         if failure.subject is Subject.EVENTS and first.roles:
             what = f"{first.roles[0]}: {what}"
-        opening = replace(first, what=what, failure=line)
+        opening = replace(first, what=what, failure=shown)
     else:
         opening = _open_incident(verdict) or Opening(len(verdict.history) - 1, write=_find_first_write(verdict))
 

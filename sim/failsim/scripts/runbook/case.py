@@ -17,8 +17,7 @@ from failsim.history.fates import Fate
 from failsim.history.questions import FAILS, Question, QuestionKind
 from failsim.history.run_facts import RunFacts
 from failsim.judge.failures.failure import Failure, Subject
-from failsim.judge.failures.stored_failures import get_failure
-from failsim.judge.failures.uncertainty import Fact, get_failure_subject
+from failsim.judge.failures.uncertainty import Fact
 from failsim.judge.loss_windows.loss_window import LossWindow
 from failsim.judge.verdict import Verdict
 from failsim.judge.write_verdicts import WriteVerdict
@@ -200,10 +199,10 @@ class CheckedCase:
         return statements
 
     @cached_property
-    def failure_by_subject(self) -> dict[str, str]:
+    def failure_by_subject(self) -> dict[str, Failure]:
         """The first failure of each subject that has one, such as `writes: line 7`."""
-        lines = self.verdict.failure_lines if self.check is None else tuple(self.check.failing)
-        return {get_failure_subject(line): line for line in reversed(lines)}
+        failures = self.verdict.failure_records if self.check is None else tuple(self.check.failing)
+        return {failure.key: failure for failure in reversed(failures)}
 
     @cached_property
     def actions(self) -> dict[Action, ActionResult]:
@@ -216,9 +215,9 @@ class CheckedCase:
 
         # A failure that none of these runs shows is an action without a location.
         shown = {action.subject for action, result in worst.items() if result.fails}
-        for subject, why in self.failure_by_subject.items():
+        for subject, failure in self.failure_by_subject.items():
             if subject not in shown:
-                worst[Action.of(get_failure(why))] = ActionResult(True, why, "")
+                worst[Action.of(failure)] = ActionResult(True, str(failure), "")
         return worst
 
     def _list_actions(self, verdict: Verdict) -> Iterator[tuple[Action, ActionResult]]:

@@ -27,8 +27,7 @@ from failsim.explore.runs.deadline import is_out_of_time
 from failsim.explore.runs.rerun import replay_recipe
 from failsim.explore.runs.token import decode_token
 from failsim.history.account import Entry, Location, Status
-from failsim.judge.failures.failure import Subject
-from failsim.judge.failures.uncertainty import get_failure_subject
+from failsim.judge.failures.failure import Failure, Subject
 from failsim.judge.fates.write_judgment import write_rule_id
 from failsim.judge.loss_windows.loss_window import LossWindow, WindowKind
 from failsim.judge.verdict import Verdict
@@ -90,7 +89,7 @@ class PairChecks:
         self._explore = explore
         self.decisions: list[Decision] = []
         self.reported: dict[str, Decision] = {}
-        self._known: set[Loss | str] = set()  # losses, and the lines of other failures
+        self._known: set[Loss | Failure] = set()  # losses, and the lines of other failures
         self._seen_entries: set[object] = set()  # unresolved commands, assumptions and warnings
         for decision in (calm, *singles.values()):
             self._remember(decision)
@@ -182,11 +181,11 @@ class PairChecks:
         # A failure in only some cases is not remembered, because a pair may make it certain.
         certain = {action.subject for action in decision.certain}
         for case in decision.cases:
-            lines = case.check.failing if case.check is not None else ()
-            self._known.update(line for line in lines if get_failure_subject(line) in certain)
+            failing = case.check.failing if case.check is not None else ()
+            self._known.update(failure for failure in failing if failure.key in certain)
             for window in case.windows:
                 # An unavoidable loss is the same, whichever node is the owner when it fails.
-                is_reported = not window.tolerated and not certain.isdisjoint(map(get_failure_subject, window.failures))
+                is_reported = not window.tolerated and any(each.key in certain for each in window.failures)
                 if is_reported or window.kind is WindowKind.UNAVOIDABLE:
                     self._known.update(_list_losses(window))
         return decision.passed is False or len(self._seen_entries) > entries_before
@@ -206,7 +205,7 @@ class PairChecks:
 
         # An unmeasured loss that occurs makes the result inconclusive, and is no failure.
         doubts = distinct(doubt for loss, doubt in unmeasured.items() if new_failures.pop(loss, None))
-        failing = {failure.line: failure.shown for failure in new_failures.values() if not failure.lacks_quorum}
+        failing = {failure.record: failure.shown for failure in new_failures.values() if not failure.lacks_quorum}
         checked = replace(checked, unresolved=(*checked.unresolved, *doubts), failing=failing)
         # A step that waits for a lost quorum is no failure of the procedure. If every node is down, nothing can finish.
         if any(failure.lacks_quorum for failure in new_failures.values()):
@@ -223,25 +222,25 @@ class PairChecks:
 
 
 class _Failure(NamedTuple):
-    """A failure's line and example. `window`: None unless it is a loss. `lacks_quorum`: a step waits for it in vain."""
+    """A failure and its example. `window`: None unless it is a loss. `lacks_quorum`: a step waits for it in vain."""
 
-    line: str
+    record: Failure
     shown: CheckedOutcome
     window: LossWindow | None = None
     lacks_quorum: bool = False
 
 
-_Failures = dict[Loss | str, _Failure]
-"""Failures by their identity: a `Loss`, or else the line, which compares by its record."""
+_Failures = dict[Loss | Failure, _Failure]
+"""Failures by their identity: a `Loss`, or else the record."""
 
 
-def _find_new(checked: Check, known: set[Loss | str]) -> _Failures:
+def _find_new(checked: Check, known: set[Loss | Failure]) -> _Failures:
     """Return the failures that are not known.
 
     A line that makes several writes fails with the first one that is lost, so the example of each cause is read too.
     """
-    # A failure without a replay token has no run to read, so its line identifies it.
-    failures: _Failures = {line: _Failure(line, shown) for line, shown in checked.failing.items() if not shown.replay}
+    # A failure without a replay token has no run to read, so its record identifies it.
+    failures: _Failures = {each: _Failure(each, shown) for each, shown in checked.failing.items() if not shown.replay}
     examples = list(checked.failing.values())
     if examples:
         for writes in checked.writes.values():
@@ -255,12 +254,12 @@ def _find_new(checked: Check, known: set[Loss | str]) -> _Failures:
     return without_keys(failures, known)
 
 
-def _list_failures(verdict: Verdict, shown: CheckedOutcome) -> Iterator[tuple[Loss | str, _Failure]]:
+def _list_failures(verdict: Verdict, shown: CheckedOutcome) -> Iterator[tuple[Loss | Failure, _Failure]]:
     for failure in verdict.failed:
-        line = str(failure)
+        record = failure.shared
         if failure.write is None:
             is_down = any(loss.end is None for loss in verdict.availability.quorum_losses)
-            yield line, _Failure(line, shown, lacks_quorum=is_down and failure.subject is Subject.STEPS)
+            yield record, _Failure(record, shown, lacks_quorum=is_down and failure.subject is Subject.STEPS)
             continue
 
         for write in verdict.writes:
@@ -268,9 +267,9 @@ def _list_failures(verdict: Verdict, shown: CheckedOutcome) -> Iterator[tuple[Lo
                 continue
             rule = write_rule_id(verdict.judged(write.id))
             window = LossWindow(
-                label=failure.name, location=write.location, kind=WindowKind.PAIR, rules=(rule,), failures=(line,)
+                label=failure.name, location=write.location, kind=WindowKind.PAIR, rules=(rule,), failures=(record,)
             )
-            yield (write.location or failure.name, rule), _Failure(line, shown, window)
+            yield (write.location or failure.name, rule), _Failure(record, shown, window)
 
 
 def _list_losses(window: LossWindow) -> Iterator[Loss]:

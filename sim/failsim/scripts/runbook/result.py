@@ -13,6 +13,7 @@ from failsim.history.account import NOTHING_CHECKED, Entry, Location, Status
 from failsim.history.notes import list_accepted, notes_to_json
 from failsim.json_types import Frozen, JsonObject
 from failsim.judge.conclusion import Concluded, Conclusion
+from failsim.judge.failures.failure import Failure
 from failsim.judge.loss_windows.loss_window import LossWindow, Windows, count_tolerated
 from failsim.judge.result import combine_results
 from failsim.judge.rule_ids import LOST_UNDO, QUORUM_LOST, UNSAFE_UNDO
@@ -151,7 +152,7 @@ class ProcedureResult(Concluded):
     @property
     def conclusion(self) -> Conclusion:
         results = (self.outcome, *self.disturbed.values())
-        failures = [line for result in results for line in result.failure_lines]
+        failures: list[Failure | str] = [each for result in results for each in result.failure_records]
         failures += (warning.message for warning in self.acceptance.failures)
         unresolved = [line for result in results for line in result.undecided]
         unresolved += (warning.message for warning in self.acceptance.doubts)
@@ -225,7 +226,7 @@ class ProcedureResult(Concluded):
         runs = [self.examples[token] for token in tokens] + others
 
         # Add what no run shows: failures without an example, and what was left unchecked.
-        gaps = [why for check in self.checks for why, shown in check.failing.items() if not shown.replay]
+        gaps = [str(why) for check in self.checks for why, shown in check.failing.items() if not shown.replay]
         gaps += (line for check in self.checks for line in check.unfinished)
         if pairs.unchecked:
             gaps.append(pairs.describe_unchecked())

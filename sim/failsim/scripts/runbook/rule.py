@@ -27,7 +27,7 @@ from failsim.history.notes import (
     ScenarioNotes,
     make_assumption,
 )
-from failsim.judge.failures.uncertainty import AllCases, Uncertainty, get_failure_subject
+from failsim.judge.failures.uncertainty import AllCases, Uncertainty
 from failsim.judge.result import Result, decide
 from failsim.judge.verdict import Verdict
 from failsim.results import Run
@@ -162,9 +162,9 @@ class Decision:
         main, *others = self.shown
         certain_subjects = frozenset(action.subject for action in self.certain)
         other_failures = {
-            subject: line
+            subject: failure
             for case in others
-            for subject, line in case.failure_by_subject.items()
+            for subject, failure in case.failure_by_subject.items()
             if subject in certain_subjects
         }
 
@@ -177,7 +177,7 @@ class Decision:
             answers=dict(main.answers),
             account=(*filter(None, revised), *notes),
             more_failures=tuple(
-                line for subject, line in other_failures.items() if subject not in main.failure_by_subject
+                each for subject, each in other_failures.items() if subject not in main.failure_by_subject
             ),
             conditions=conditions.explain_when_run(self.certain, self.cases),
             questions=conditions.list_questions(self.cases),
@@ -236,9 +236,7 @@ class Decision:
             left=left,
             interrupted=any(check.interrupted for check in checks),
             writes=writes,
-            failing={
-                line: shown for line, shown in main.failing.items() if get_failure_subject(line) in uncertainty.shared
-            },
+            failing={each: shown for each, shown in main.failing.items() if each.key in uncertainty.shared},
             unfinished=self._unfinished,
             unresolved=unresolved,
             not_reached=uncertainty.all_not_reached,

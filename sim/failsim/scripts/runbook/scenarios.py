@@ -55,7 +55,7 @@ def run_all_cases(
     assert cases is not None
     cases = replace(
         cases,
-        more_failures=(*cases.more_failures, *map(str, _list_quorum_losses(decision))),
+        more_failures=(*cases.more_failures, *(each.shared for each in _list_quorum_losses(decision))),
         account=(*cases.account, *_list_script_errors(decision, warnings)),
     )
     shown.add_findings(uncertainty=replace(shown.uncertainty, cases=cases), case_warnings=warnings)
@@ -88,7 +88,7 @@ def check_all_cases(
     decision = decide(CaseSearch(scenario, RunSettings(policy=policy, until=until)), lambda case: (check(case), ()))
     assert decision.check is not None
     losses = dict.fromkeys(
-        map(str, _list_quorum_losses(decision)), CheckedOutcome(schedules=0, replay="", departures=())
+        (each.shared for each in _list_quorum_losses(decision)), CheckedOutcome(schedules=0, replay="", departures=())
     )
     checked = decision.check
     warnings = _collect_warnings(decision)
