@@ -360,7 +360,9 @@ def test_old_data_does_not_hide_a_loss_if_the_change_is_not_found(template, argu
     assert (" undo " in shown(result)) is (rule == "lost-undo")
 
     safe = check_template(template, is_safe=True, arguments=arguments.split())
-    assert (safe.passed, {each.id for each in safe.findings()} - {"not-reached"}) == (True, set())
+    hides_change = template.startswith("param($m = 'undo')")  # without an argument, it only runs the undo
+    assert safe.passed is (None if hides_change else True)
+    assert {each.id for each in safe.findings()} <= {"not-reached"}
 
 
 @pytest.mark.parametrize(

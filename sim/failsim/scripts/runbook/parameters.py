@@ -80,11 +80,17 @@ def find_deciding_parameters(script: Script) -> dict[tuple[int, bool], list[Miss
     for parameter in missing:
         variables = find_reachable(parameter.name, lambda name: influences.get(name, ()))
         for node in tree.walk():
-            if tests := [test for test in _list_conditions(node) if variables & _list_variables(test)]:
-                own = list_lines(node) if isinstance(node, ast.Switch) else list_lines(*tests)
-                first = script.text.count("\n", 0, node.at) + 1
-                for place in {*((line, False) for line in (first, *own)), *((line, True) for line in list_lines(node))}:
-                    deciding.setdefault(place, []).append(parameter)
+            conditions = _list_conditions(node)
+            if not (tests := [test for test in conditions if variables & _list_variables(test)]):
+                continue
+            whole = list_lines(node)
+            lines = (
+                set(whole) if isinstance(node, ast.Switch) else {line for test in tests for line in list_lines(test)}
+            )
+            if tests[0] is conditions[0]:  # the condition may begin on the line below its keyword
+                lines.add(whole[0])
+            for place in (*((line, False) for line in lines), *((line, True) for line in whole)):
+                deciding.setdefault(place, []).append(parameter)
     return deciding
 
 

@@ -3,7 +3,7 @@
 An error that ends a script is no finding, but the missing checkpoint outlasts it. So this looks further than the rule
 for the result does: at the trials that do not count, at other owners, and at the last resorts (see `failures`), which
 the search tries only to reach a write. The warning is only a note if the script reports an error on each of those ways
-out, or if they need another owner.
+out, or if they need another owner or a last resort.
 """
 
 import re
@@ -55,12 +55,16 @@ def list_removal_warnings(decisions: Sequence[Decision]) -> list[LineFinding]:
                 problem = f"The checkpoint of {resource} on {as_typed(key)} stays removed if {condition}."
                 message = f"{problem} Add it back on every path."
                 warning = make_warning(location, message, rule_ids.CHECKPOINT_REMOVED)
-                is_excused = all(
-                    case.reports_failure(searched.cases[0]) or has_unanalyzed(case.verdict) for case in exits
-                )
+                is_excused = all(_is_excused(case, searched.cases[0]) for case in exits)
                 is_stated = searched is decisions[0].searched
                 warnings[removal] = warning if is_stated and not is_excused else warning.as_note
     return list(warnings.values())
+
+
+def _is_excused(case: CheckedCase, normal: CheckedCase) -> bool:
+    """A last resort, such as a node that is down, contradicts the cluster file."""
+    is_ruled_out = any(each.is_last_resort and each.name in case.forced_failures for each in case.questions)
+    return is_ruled_out or case.reports_failure(normal) or has_unanalyzed(case.verdict)
 
 
 def list_removed_keys(case: CheckedCase) -> frozenset[KeyPath]:
