@@ -199,7 +199,7 @@ def test_loop_that_only_logs_its_count_is_not_outlasted(loop: str, monkeypatch: 
 
 @pytest.mark.slow
 @pytest.mark.parametrize(
-    ("limit", "passed"), [pytest.param("", True, marks=pytest.mark.long), ("if %n% gtr 8 goto edit", None)]
+    ("limit", "passed"), [pytest.param("", True, marks=pytest.mark.long), ("if %n% gtr 8 goto edit", False)]
 )
 def test_batch_loop_passes_quickly_unless_its_count_ends_it(
     limit: str, passed: bool, monkeypatch: pytest.MonkeyPatch

@@ -14,7 +14,7 @@ from failsim.explore.runs.job import Job
 from failsim.explore.runs.nothing_checked import find_script_error
 from failsim.explore.runs.rerun import RunResult
 from failsim.history.account import UNCHECKED, Entries
-from failsim.history.expect import PROCEDURE
+from failsim.history.expect import PROCEDURE, PROCEDURE_TITLE
 from failsim.history.notes import (
     SCRIPT_ERROR,
     UNCHECKED_OUTAGE,
@@ -28,7 +28,6 @@ from failsim.judge.findings.warnings import list_unreached
 from failsim.judge.outages.estimate import Estimate
 from failsim.judge.rule_ids import LEFT_OFFLINE, QUORUM_LOST
 from failsim.results import Run
-from failsim.scenario.loader import PROCEDURE_TITLE
 from failsim.scenario.model import Scenario
 from failsim.scripts.report.acceptance import is_suppressed_warning
 from failsim.scripts.report.findings import list_warnings
@@ -116,14 +115,7 @@ def _collect_warnings(decision: Decision) -> ScenarioNotes:
         unreached = list_unreached(decision.verdict.monitor, [entry])
         notes += (note if entry.code == UNCHECKED else note.with_parts(weight=Weight.NOTE) for note in unreached)
     notes += _list_left_offline(decision)
-
-    # `runbook` judges a script's error by what it leaves behind.
-    counts_errors = always_stops and not _is_from_runbook(decision.scenario)
-    weighed = (
-        note.with_parts(weight=Weight.NOTE) if note.code == SCRIPT_ERROR and not counts_errors else note
-        for note in notes
-    )
-    return tuple(note for note in distinct(weighed) if always_stops or note.code != SCRIPT_ERROR)
+    return tuple(note for note in distinct(notes) if always_stops or note.code != SCRIPT_ERROR)
 
 
 def _list_left_offline(decision: Decision) -> Iterator[ScenarioNote]:
@@ -135,14 +127,11 @@ def _list_left_offline(decision: Decision) -> Iterator[ScenarioNote]:
             yield make_warning(UNCHECKED_OUTAGE, "steps", f"{warning.location}: {warning.message}")
 
 
-def _is_from_runbook(scenario: Scenario) -> bool:
-    return scenario.expect == PROCEDURE and bool(PROCEDURE_TITLE.search(scenario.title))
-
-
 def _list_script_errors(decision: Decision, warnings: ScenarioNotes) -> Entries:
     """Return why a script's error prevents a pass. A scenario as `runbook` writes it keeps the rules for guards."""
     scenario = decision.scenario
-    entry = find_script_error(scenario, warnings) if decision.passed and not _is_from_runbook(scenario) else None
+    is_from_runbook = scenario.expect == PROCEDURE and PROCEDURE_TITLE.search(scenario.title)
+    entry = find_script_error(scenario, warnings) if decision.passed and not is_from_runbook else None
     return () if entry is None else (entry,)
 
 
