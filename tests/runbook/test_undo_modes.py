@@ -324,7 +324,8 @@ def test_the_change_and_its_undo_may_need_different_arguments(template, argument
     for is_safe in (False, True):
         result = check_template(template, is_safe=is_safe, arguments=arguments.split())
         assert {finding.id for finding in result.findings()} - {"not-reached"} == (set() if is_safe else {rule})
-        assert result.passed is is_safe
+        hides_change = "[int]$Apply" in template  # its condition comes first, so -Undo does not rule the change out
+        assert result.passed is (None if is_safe and hides_change else is_safe)
 
 
 LIKE = "param($m)\nif ($m -like 'roll*') "
