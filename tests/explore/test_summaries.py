@@ -48,8 +48,9 @@ def test_one_last_line_agrees_with_the_exit_code(
     status, out = called(capsys, *(each.replace("{page}", str(tmp_path / "a.html")) for each in arguments))
     lines = out.splitlines()
     assert status == code
-    assert lines[-1].startswith(WORDS[code])
-    assert sum(line.startswith(tuple(WORDS.values())) for line in lines) == 1
+    words = WORDS | {0: "NO FAILURE FOUND: "} if arguments[0] == "sweep" else WORDS
+    assert lines[-1].startswith(words[code])
+    assert sum(line.startswith((*WORDS.values(), words[0])) for line in lines) == 1
     assert "step/" not in out
 
 
