@@ -48,7 +48,7 @@ def outlasts(draft, role, stall, length, *after):
     """Whether, in every timing, the role is down only during the stall."""
     stalled = draft.steps(stall | {"at": {"between": ["10s", "11500ms"]}, "for": f"{length}us"}, *after)
     limits = {"max_downtime": f"{length}us", "max_failovers": 0}
-    return failsim.check(stalled.expect(roles={role: limits}).load(), details=False).passed
+    return failsim.check(stalled.expect(roles={role: limits}).load(), details=False).meets_expectations
 
 
 def assert_exact(draft, role, stall, limit):

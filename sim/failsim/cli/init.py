@@ -235,7 +235,6 @@ def _create_suite(file: str, text: str | None, name: str | None, how: _SuiteOpti
     from failsim.api import load_designs  # noqa: PLC0415 - the simulator is slow to import
     from failsim.gate import starter_suite, suite_update, suite_weaknesses  # noqa: PLC0415
     from failsim.gate.suite_lock import Drift  # noqa: PLC0415
-    from failsim.routes.tests import RunSettings  # noqa: PLC0415
     from failsim.scenario.loading.sharing import sharing, without_text  # noqa: PLC0415
     from failsim.scenario.suite.dead_rows import require_rows  # noqa: PLC0415
     from failsim.scenario.suite.subjects import read_certain_plan  # noqa: PLC0415
@@ -289,14 +288,25 @@ def _create_suite(file: str, text: str | None, name: str | None, how: _SuiteOpti
     if earlier_rows:
         _print_differences(file, drift, applied, remaining, how)
     else:
-        click.echo(f"{_TABLE} accepts the cluster as it is, and limits each outage to its simulated time plus 25%.")
-        click.echo(f"To run the {count:,} tests, here or in CI:")
-        click.echo(f"  failsim report {_SUITE_FOLDER}{'' if how.searches else ' --no-check'}")
+        _print_first_steps(count, how)
     if accept or (earlier_rows and not remaining):
-        with exit_on_interrupt("failsim: interrupted; the suite is saved"), sharing(), without_text():
-            settings = RunSettings(check=None if how.searches else False, budget=how.budget)
-            failing = dict.fromkeys(update.list_failing(_SUITE_FOLDER, settings))
-        _print_list("The suite still fails (--accept never excuses an objective, a warning or your own test):", failing)
+        _print_failing(update, how)
+
+
+def _print_first_steps(count: int, how: _SuiteOptions) -> None:
+    click.echo(f"{_TABLE} accepts the cluster as it is, and limits each outage to its simulated time plus 25%.")
+    click.echo(f"To run the {count:,} tests, here or in CI:")
+    click.echo(f"  failsim report {_SUITE_FOLDER}{'' if how.searches else ' --no-check'}")
+
+
+def _print_failing(update: SuiteUpdate, how: _SuiteOptions) -> None:
+    from failsim.routes.tests import RunSettings  # noqa: PLC0415
+    from failsim.scenario.loading.sharing import sharing, without_text  # noqa: PLC0415
+
+    settings = RunSettings(check=None if how.searches else False, budget=how.budget)
+    with exit_on_interrupt("failsim: interrupted; the suite is saved"), sharing(), without_text():
+        failing = dict.fromkeys(update.list_failing(_SUITE_FOLDER, settings))
+    _print_list("The suite still fails (--accept never excuses an objective, a warning or your own test):", failing)
 
 
 def _print_sampled(rows: Iterable[Row]) -> None:

@@ -37,7 +37,7 @@ def can_fail(document, budget=BUDGET):
     if run_once(document).passed is False:
         return True
     with use_budget(budget):
-        return failsim.check(document, details=False).passed is False
+        return failsim.check(document, details=False).meets_expectations is False
 
 
 def list_fatal(survival):

@@ -66,15 +66,13 @@ def test_a_forged_history_breaks_the_law(law, kind, forged):
 
 @pytest.mark.slow
 def test_generated_scenarios_notice_addresses_that_ignore_their_subnet(monkeypatch):
-    run = run_once
-
     def run_with_bug(document, seed):
         scenario = failsim.loads(json.dumps(document))
         resources = {name: replace(each, off_subnet=()) for name, each in scenario.cluster.resources.items()}
         cluster = replace(scenario.cluster, resources=resources, network_nodes={})
-        return run(replace(scenario, cluster=cluster), seed=seed)
+        return run_once(replace(scenario, cluster=cluster), seed=seed)
 
-    monkeypatch.setattr(failsim, "run", run_with_bug)
+    monkeypatch.setattr("tests.laws.realistic.laws.run_once", run_with_bug)
     with pytest.raises(ViolationError, match=r"own_subnet: \w+ is online on N"):
         [check_seed(seed, "own-subnet") for seed in range(20)]
 
