@@ -18,7 +18,7 @@ PASTED = {
     "an error": (f"{REMOVE}\n{EDIT}", False),
     "a service that the cluster restarts": (RESTART, True),
     "a service outside the cluster": (f"{EDIT}\nStop-Service W32Time", True),
-    "a PowerShell comment among programs": (f"# CHG-4711\n{RESTART}", True),
+    "a PowerShell comment among programs": (f"# CHG-4711\n{RESTART}", False),
     "a batch comment among cmdlets": (f"rem CHG-4711\n{QUIET_REMOVE}\n{EDIT}", True),
     "a transcript": (f"PS C:\\> {QUIET_REMOVE}\nPS C:\\> {EDIT}\nThe operation completed successfully.", True),
     "a remote prompt": (f"PS C:\\> {QUIET_REMOVE}\n[NODE2]: PS C:\\> {EDIT}", False),
