@@ -180,10 +180,11 @@ class FixBarriers:
 
         `follow` False: the lines run on another node, but the variables that they set stay as they are.
         """
+        not_reached = {entry.location.main_line - 1 for entry in self.run.verdict.not_reached}
         if self.procedure.is_pasted:
             affected = [line for start in changed for line in self._untraced_below(start)]
+            affected += (line for start in changed for line in not_reached if line > start)
         else:
-            not_reached = {entry.location.main_line - 1 for entry in self.run.verdict.not_reached}
             dependent = self._find_dependent(changed, follow=follow)
             affected = [
                 line
