@@ -47,7 +47,6 @@ def list_left_offline(verdict: Verdict) -> Iterator[LeftOffline]:
 
     # A misfit is a registry value that makes the resource's process crash.
     misfits = {event.resource: event.misfit for event in select_instances(events.ProcessEnded, verdict.history)}
-    named = _find_stopped_by_name(verdict)
     alike: dict[tuple[Location | None, str, str, bool], list[str]] = {}
     for name, command in (warnings.find_stopping_commands(verdict.history) | stopped_early).items():
         misfit = misfits.get(name)
@@ -56,7 +55,8 @@ def list_left_offline(verdict: Verdict) -> Iterator[LeftOffline]:
         if name in down and (misfit is not None or not verdict.monitor.is_disturbed):
             crash = "" if misfit is None else f" Its process crashes: {describe_bad_value(misfit)}."
             location = None if command is None else verdict.monitor.locations.get(command)
-            alike.setdefault((location, down[name], crash, name in named and not crash), []).append(name)
+            is_named = not crash and _is_stopped_by_name(verdict, name, since=command or 0)
+            alike.setdefault((location, down[name], crash, is_named), []).append(name)
 
     for (location, state, crash, is_named), names in alike.items():
         subject = summarize_names(names)
@@ -80,14 +80,15 @@ def _write_starts(verdict: Verdict, resources: list[str]) -> str:
     return " and ".join(verdict.command_writer.online(name) for name in resources)
 
 
-def _find_stopped_by_name(verdict: Verdict) -> set[str]:
-    """Stopping a role or the cluster names all its resources."""
-    resources = verdict.begin.resources
-    if any(_STOPS_CLUSTER.match(command.text) for command in verdict.monitor.commands.values()):
-        return set(resources)
-    stopped = _list_arguments(verdict, _STOPS_RESOURCE)
-    roles = _list_arguments(verdict, _STOPS_ROLE)
-    return {name for name, each in resources.items() if name.lower() in stopped or each.group.lower() in roles}
+def _is_stopped_by_name(verdict: Verdict, resource: str, *, since: int) -> bool:
+    """Stopping a role or the cluster names all its resources. `since`: the ID of the command that last stopped it."""
+    role = verdict.begin.resources[resource].group
+    naming = (
+        _list_arguments(verdict, _STOPS_RESOURCE).get(resource.lower(), -1),
+        _list_arguments(verdict, _STOPS_ROLE).get(role.lower(), -1),
+        *(command.id for command in verdict.monitor.commands.values() if _STOPS_CLUSTER.match(command.text)),
+    )
+    return max(naming) >= since
 
 
 def _list_arguments(verdict: Verdict, kind: re.Pattern[str]) -> dict[str, int]:
