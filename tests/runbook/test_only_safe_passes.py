@@ -67,6 +67,12 @@ def test_a_line_that_cannot_be_analyzed_with_a_switch_is_a_doubt():
     assert (result.passed, "with the argument -A: Stop-ClusterResource" in result.reasons[0]) == (None, True)
 
 
+def test_a_switch_that_writes_the_current_data_is_checked_with_other_data():
+    same = r"Set-ItemProperty HKLM:\SOFTWARE\App Port 80"
+    assert judge("param([switch]$A)", SET_MODE, f"if ($A) {{ {STOP}; {same}; {START} }}") == (None, {"already-set"})
+    assert judge("param([switch]$A)", SET_MODE, f"if ($A) {{ {same} }}") == (True, set())
+
+
 def test_a_given_switch_is_not_reversed():
     assert check("param([switch]$A)", f"if ($A) {{ {STOP} }}", EDIT, START, arguments=["-A:$false"]).passed is True
 

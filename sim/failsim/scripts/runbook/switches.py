@@ -4,7 +4,7 @@ A switch that changes nothing by itself, or that prevents every change as a dry 
 unless it guards a command that no run has reached.
 """
 
-from collections.abc import Container, Iterator, Sequence
+from collections.abc import Callable, Container, Iterator, Sequence
 from itertools import combinations, islice
 
 from msgspec.structs import replace
@@ -37,9 +37,17 @@ _Switches = tuple[MissingParameter, ...]
 
 
 def check_switches(
-    result: OtherRuns, own: Decision, cluster: Scenario, decide_with: DecideWith, undo_modes: Container[str]
+    result: OtherRuns,
+    own: Decision,
+    cluster: Scenario,
+    decide_with: DecideWith,
+    undo_modes: Container[str],
+    check_idle_writes: Callable[[OtherRuns, Decision], None],
 ) -> None:
-    """Add to `result`. `undo_modes`: the switches that it already covers, because they must run after the change."""
+    """Add to `result`. `undo_modes`: the switches that it already covers, because they must run after the change.
+
+    `check_idle_writes` adds the warnings for a run that writes data which is already there.
+    """
     script = own.scenario.scripts[0]
     switches = [each for each in list_missing_parameters(script) if each.is_switch and each.argument not in undo_modes]
     tried: dict[_Switches, Decision] = {}
@@ -48,10 +56,12 @@ def check_switches(
         name = " ".join(switch.argument for switch in chosen)
         for decision in try_inputs(decide_with, cluster, [with_switches(script, chosen)]):
             tried[chosen] = decision
-            result.decisions.append(decision)
+            idle = OtherRuns()
+            check_idle_writes(idle, decision)
+            result.decisions += decision, *idle.decisions
             condition = f"with the argument{'s' if chosen[1:] else ''} {name}"
             found = [*list_losses(decision), *list_removal_warnings([decision]), *_list_unresolved(decision, own)]
-            result.warnings += list_new_warnings(condition, found, decision, own)
+            result.warnings += list_new_warnings(condition, found + idle.warnings, decision, own)
             result.not_reached |= revise_account(result.list_idle(own), own, decision, name)
 
     for switch in switches:

@@ -12,6 +12,7 @@ stays "not reached", and is a doubt if it can lose a change.
 
 from collections import Counter
 from collections.abc import Iterable, Iterator, Sequence
+from functools import partial
 
 from msgspec.structs import replace
 
@@ -71,7 +72,9 @@ def check_undo_modes(own: Decision, cluster: Scenario, decide_with: DecideWith) 
     if script.shell == "powershell" and not own.certain:
         from failsim.scripts.runbook.switches import check_switches  # noqa: PLC0415 - only for PowerShell
 
-        check_switches(result, own, cluster, decide_with, [mode.name for mode in modes] if change else ())
+        covered = [mode.name for mode in modes] if change else ()
+        check_idle_writes = partial(_check_idle_writes, cluster=cluster, decide_with=decide_with, is_undo=False)
+        check_switches(result, own, cluster, decide_with, covered, check_idle_writes)
     return result
 
 
