@@ -52,6 +52,7 @@ def test_a_search_at_its_limit_is_inconclusive_and_check_removes_the_limit(monke
         ("[switch]$A", f"if ($A) {{ {STOP} }}; {EDIT}; {START}", "argument -A:"),
         ("[switch]$A", f"{STOP}; if (-not $A) {{ {START} }}; {EDIT}; {START}", "argument -A:"),
         ("[bool]$A = $true", f"if ($A) {{ {SET_MODE} }} else {{ {LOSS} }}", "argument -A:$false"),
+        ("[bool]$A = 1", f"if ($A) {{ {SET_MODE} }} else {{ {LOSS} }}", "argument -A:$false"),
         ("[switch]$A, [switch]$B", f"{SET_MODE}; if ($A) {{ {STOP} }}; if ($B) {{ {EDIT} }}; {START}", "-A -B:"),
         ("[switch]$A, [switch]$B", f"{SET_MODE}; if ($A -and $B) {{ {LOSS} }}", "-A -B:"),
     ],
@@ -87,6 +88,11 @@ def test_safe_switches_leave_no_finding():
     [
         ("param($Port)", f"if ($Port) {{ {EDIT} }}"),
         ("param([int]$Port = 0)", "$wanted = $Port -gt 1024", f"if ($wanted) {{ {STOP} }}"),
+        ("param([int]$Port = -1)", f"if ($Port -gt 0) {{ {EDIT} }}"),
+        ("param($Port = @{})", f"if ($Port.Count) {{ {EDIT} }}"),
+        ("param($Port = [string]::Empty)", f"if ($Port) {{ {EDIT} }}"),
+        ("param($Port = $true)", f"if (-not $Port) {{ {EDIT} }}"),
+        ("param($Port)", "$all = @{}", "if ($Port) { $all.Add('Port', 1) }", f"if ($all.Count) {{ {EDIT} }}"),
         ("param($Port)", "if ($Port) { $go = $true }", f"if ($go) {{ {MOVE} }}"),
         ("param($Port)", "if (-not $PSBoundParameters.ContainsKey('Port')) {", "return }", EDIT),
         ("param($Port)", f"function Set-Port {{ {EDIT} }}", "if ($Port) { Set-Port }"),
@@ -98,6 +104,23 @@ def test_safe_switches_leave_no_finding():
 def test_a_missing_argument_that_hides_a_change_is_asked_for(lines):
     result = check(lines[0], SET_MODE, *lines[1:])
     assert (result.passed, "'-- -Port VALUE'" in shown(result)) == (None, True)
+
+
+@pytest.mark.parametrize(
+    ("call", "passed"),
+    [
+        (r".\lib.ps1 -Value $Port", None),
+        (r'& "$PSScriptRoot\lib.ps1" @PSBoundParameters', None),
+        (r". .\lib.ps1; Set-Port $Port", None),
+        (r".\lib.ps1; Write-Host $Port", True),
+    ],
+)
+def test_a_missing_argument_that_is_passed_to_another_file_is_asked_for(tmp_path, call, passed):
+    library = "param([Alias('Port')]$Value)", f"function Set-Port($new) {{ if ($new) {{ {LOSS} }} }}", "Set-Port $Value"
+    (tmp_path / "lib.ps1").write_text("\n".join(library))
+    (tmp_path / "a.ps1").write_text(f"param($Port)\n{SET_MODE}\n{call}")
+    result = failsim.check_procedure(tmp_path / "a.ps1", cluster())
+    assert (result.passed, "'-- -Port VALUE'" in shown(result)) == (passed, not passed)
 
 
 @pytest.mark.parametrize(

@@ -11,6 +11,7 @@ from failsim.scenario.model import Script
 from failsim.scenario.script_protocol import Inputs
 from failsim.scripts.runbook.input_tests import PowerShellTests
 from failsim.scripts.runbook.undo_modes import FLAG_TYPES, bind_arguments
+from failsim.syntax import lazy_re as re
 from failsim.syntax.graphs import find_reachable
 from failsim.syntax.powershell import nodes as ast
 from failsim.syntax.powershell.parser import parse_script
@@ -39,20 +40,23 @@ def list_missing_parameters(script: Script) -> Iterator[MissingParameter]:
         name = parameter.name.lower()
         default = _read_default(parameter)
         if FLAG_TYPES.fullmatch(parameter.type_name):
-            value = ":$false" if default == "true" else ":$true"
+            value = ":$false" if default in ("true", "1") else ":$true"
             is_plain = value == ":$true" and "bool" not in parameter.type_name.lower()
             yield MissingParameter(name, f"-{parameter.name}{'' if is_plain else value}", is_switch=True)
-        elif default in _EMPTY or (tests and any(test.word for test in tests.follow(name))):
+        elif default in _NO_VALUE or (tests and any(test.word for test in tests.follow(name))):
             yield MissingParameter(name, f"-{parameter.name} VALUE")
 
 
-_EMPTY = ("", "0", "null", "false")
+_NO_VALUE = ("", "0", "-1", "null", "false", "true")
+"""The defaults that only say that the argument was left out."""
 
 
 def _read_default(parameter: ast.Parameter) -> str | None:
     """The default as a word; None if it is computed."""
     match parameter.default:
-        case None | ast.ArrayExpression(body=()):
+        case None | ast.ArrayExpression(body=()) | ast.Hashtable(entries=()):
+            return ""
+        case ast.Member(name=name, static=True) if ast.constant_name(name) == "empty":
             return ""
         case ast.Constant() | ast.Variable() as default:
             return ast.written_name(default)
@@ -78,7 +82,7 @@ def find_deciding_parameters(script: Script) -> dict[tuple[int, bool], list[Miss
     list_lines = partial(_list_lines, script.text)
     deciding: dict[tuple[int, bool], list[MissingParameter]] = {}
     for parameter in missing:
-        variables = find_reachable(parameter.name, lambda name: influences.get(name, ()))
+        variables = _list_influenced(parameter, influences)
         for node in tree.walk():
             conditions = _list_conditions(node)
             if not (tests := [test for test in conditions if variables & _list_variables(test)]):
@@ -92,6 +96,33 @@ def find_deciding_parameters(script: Script) -> dict[tuple[int, bool], list[Miss
             for place in (*((line, False) for line in lines), *((line, True) for line in whole)):
                 deciding.setdefault(place, []).append(parameter)
     return deciding
+
+
+def list_forwarded_parameters(script: Script) -> list[MissingParameter]:
+    """The missing parameters that the script passes to another file, where they may decide any condition."""
+    if not script.files:
+        return []
+    tree = parse_script(script.text)
+    functions = {name.lower() for text in script.file_texts for name in _FUNCTION.findall(text)}
+    passed: set[str] = set()
+    for command in select_instances(ast.Command, tree.walk()):
+        name = ast.constant_name(command.name)
+        if command.operator or name.endswith(".ps1") or name in functions:
+            passed |= _list_variables(*command.arguments)
+
+    influences = _find_influences(tree)
+    return [
+        parameter
+        for parameter in list_missing_parameters(script)
+        if "psboundparameters" in passed or passed & _list_influenced(parameter, influences)
+    ]
+
+
+_FUNCTION = re.compile_nocase(r"\bfunction\s+([\w-]+)")
+
+
+def _list_influenced(parameter: MissingParameter, influences: dict[str, list[str]]) -> set[str]:
+    return find_reachable(parameter.name, lambda name: influences.get(name, ()))
 
 
 def list_parallel_tests(text: str) -> set[int]:
@@ -151,15 +182,25 @@ def _find_influences(tree: ast.Script) -> dict[str, list[str]]:
 
     add((each.name.lower() for each in tree.parameters if "parametersetname" in str(each.attributes).lower()), [_SET])
     for node in tree.walk():
-        if isinstance(node, ast.Assignment):
-            add(_list_variables(node.value), _list_variables(node.target))
+        if target := _get_target(node):
+            add(_list_variables(*node.children()), _list_variables(target))
         elif conditions := _list_conditions(node):
-            assigned = (each.target for each in node.walk() if isinstance(each, ast.Assignment))
-            add(_list_variables(*conditions), _list_variables(*assigned))
+            targets = filter(None, map(_get_target, node.walk()))
+            add(_list_variables(*conditions), _list_variables(*targets))
     for function in (node for node in tree.walk() if isinstance(node, ast.Function)):
         results = (each for each in function.script.walk() if isinstance(each, ast.Return | ast.Binary | ast.Unary))
         add(_list_variables(*results), [function.name.lower()])
     return influences
+
+
+def _get_target(node: ast.Node) -> ast.Node | None:
+    """What a node assigns to, or the collection to which it adds."""
+    match node:
+        case ast.Assignment():
+            return node.target
+        case ast.MethodCall() if ast.constant_name(node.name) in ("add", "addrange"):
+            return node.receiver
+    return None
 
 
 _SET = "parametersetname"
@@ -172,7 +213,7 @@ def _list_variables(*nodes: ast.Node) -> set[str]:
     waiting = list(nodes)
     while waiting:
         match node := waiting.pop():
-            case ast.Variable():
+            case ast.Variable() | ast.Splat():
                 names.add(node.name.lower().rpartition(":")[2])
             case ast.Constant():
                 words.add(ast.constant_name(node))

@@ -78,13 +78,17 @@ def has_other_obstacle(entry: Entry, still: Entry, own: Scenario, other: Scenari
 
 
 def _list_hiding_parameters(entries: Iterable[Entry], scenario: Scenario) -> Iterator[tuple[MissingParameter, ...]]:
-    from failsim.scripts.runbook.parameters import find_deciding_parameters  # noqa: PLC0415 - only for PowerShell
+    from failsim.scripts.runbook import parameters  # noqa: PLC0415 - only for PowerShell
 
-    deciding = find_deciding_parameters(scenario.scripts[0])
+    deciding = parameters.find_deciding_parameters(scenario.scripts[0])
+    forwarded = parameters.list_forwarded_parameters(scenario.scripts[0])
     for entry in entries:
-        places = ((get_argument(why, "where"), get_kind(why) == "jump") for why in _list_reasons(entry))
-        lines = ((where.main_line, is_jump) for where, is_jump in places if isinstance(where, Location))
-        yield distinct(parameter for line in lines for parameter in deciding.get(line, ()))
+        hiding: list[MissingParameter] = []
+        for why in _list_reasons(entry):
+            if isinstance(where := get_argument(why, "where"), Location):
+                hiding += deciding.get((where.main_line, get_kind(why) == "jump"), ())
+                hiding += forwarded if where.file else ()
+        yield distinct(hiding)
 
 
 def _list_reasons(entry: Entry) -> list[str]:
