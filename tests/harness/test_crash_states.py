@@ -160,6 +160,13 @@ def test_an_unsynced_overwrite_is_torn_between_sectors(points, start, length, to
 
 
 @pytest.mark.slow
+def test_a_torn_overwrite_leaves_no_sector_that_never_existed(points):
+    text = OPEN.format("w") + "file.write(b'1' * 1024); os.fsync(file); file.seek(512); file.write(b'2' * 512)"
+    text += "; file.seek(500); file.write(b'3' * 100)"
+    assert list_damaged(points, text, ":torn-overwrite") == [b"1" * 500 + b"3" * 12 + b"1" * 512]
+
+
+@pytest.mark.slow
 def test_an_unsynced_append_is_also_replaced_by_zeros(points):
     text = OPEN.format("a") + "file.write(b'12'); os.fsync(file); file.write(b'345')"
     assert list_damaged(points, text, ":zeroed") == [b"\0\0", b"12\0\0\0"]

@@ -518,9 +518,9 @@ def _note_tear(process: ProgramProcess, file: OpenFile, descriptor: int, length:
     end = lseek(descriptor, 0, os.SEEK_CUR)
     boundaries = range(((end - length) // _SECTOR + 1) * _SECTOR, end, _SECTOR)
     if boundaries:
-        process.storage.cache.set_tear(
-            file.path, Tear(boundaries[len(boundaries) // 2], end, old_size, is_append=False)
-        )
+        cut = boundaries[len(boundaries) // 2]
+        sector_end = boundaries[-1] + _SECTOR  # the rest of that sector can have other unsynced data
+        process.storage.cache.set_tear(file.path, Tear(cut, sector_end, old_size, is_append=False))
 
 
 def _sync(process: ProgramProcess, file: OpenFile) -> None:

@@ -31,7 +31,7 @@ class Damage(StrEnum):
 
 
 class Tear(NamedTuple):
-    """A write that can be cut at the position `cut`. It ends at `end`, and the file had `old_size` before it."""
+    """A write that can be cut at the position `cut`. The damage ends at `end`, and the file had `old_size` before."""
 
     cut: int
     end: int
