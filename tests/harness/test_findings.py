@@ -94,6 +94,14 @@ def test_only_a_counter_may_return_to_its_earlier_number(program, own, edit, pas
     assert sim.result().passed is passes
 
 
+def test_a_flag_that_returns_to_its_default_is_no_counter(program):
+    start = "try: read('Enabled')\nexcept OSError: write('Enabled', 1)"
+    sim = create(program, start, "read('Enabled'); write('Enabled', 1)").sim
+    sim.do(rf"Set-ItemProperty HKLM:\{KEY} Enabled 0")
+    sim.do("Move-ClusterGroup Orders")
+    assert [note.code for note in sim.result().failing_warnings] == ["reverted-change"]
+
+
 def test_new_value_can_edit_a_list():
     cluster = ORDERS | {"registry": {"all": {rf"HKLM\{KEY}": {"Prices": ["a"]}}}}
     members = {"cluster": cluster, "editable": ["Prices"], "new_value": lambda *_: ["b"]}

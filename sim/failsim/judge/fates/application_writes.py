@@ -18,7 +18,7 @@ from failsim.history.fates import Cause
 from failsim.history.ledger import Ledger
 from failsim.judge.fates.write_judgment import Judgment
 from failsim.judge.tracking.monitor import Monitor
-from failsim.registry.values import plain_data
+from failsim.registry.values import Value, plain_data
 
 _DIAGNOSTICS = re.compile(r"(?i)\\((\w*diagnostics?|diag|debug|trace|logs?|eventlog\\.*)\\[^\\]*|pid|processid)$")
 """The paths of values that describe one node. Others may have a reader that is not simulated, so they are state."""
@@ -109,9 +109,14 @@ def _is_revert(write: events.Write, change: _Change, started: int) -> bool:
 
 def _is_recount(made: Mapping[int, _Change], own: _Change, change: _Change) -> bool:
     """Whether an application's counter has been set back by one, and merely reaches its earlier number again."""
-    is_own_number = any(each in made and made[each].by == own.by for each in change.event.replaced)
-    start = plain_data(change.event.data)
-    return is_own_number and isinstance(start, int) and plain_data(own.event.data) == start + 1
+    earlier = (made[each] for each in change.event.replaced if each in made)
+    has_counted = any(each.by == own.by and _is_increment(each.before, each.event.data) for each in earlier)
+    return has_counted and _is_increment(change.event.data, own.event.data)
+
+
+def _is_increment(old: object, new: Value | None) -> bool:
+    start = old.plain() if isinstance(old, Value) else None
+    return isinstance(start, int) and plain_data(new) == start + 1
 
 
 def _list_replaced(made: Mapping[int, _Change], own: _Change) -> list[_Change]:
