@@ -102,6 +102,17 @@ def test_a_flag_that_returns_to_its_default_is_no_counter(program):
     assert [note.code for note in sim.result().failing_warnings] == ["reverted-change"]
 
 
+@pytest.mark.parametrize("expect", [None, {"quorum": "kept"}], ids=str)
+def test_an_unread_overwrite_fails_once_unless_it_is_accepted(program, expect):
+    code = "port = read('Port')", "write('Port', port)"
+    machine, accepting = create(program, *code), create(program, *code, accept_warnings=["stale-overwrite"])
+    for each, count in ((machine, 1), (accepting, 0)):
+        each.edit_and_move("Port", "Orders")
+        for result in (each.sim.result(expect), failsim.run(failsim.loads(each.sim.to_yaml(expect)))):
+            assert ["Lost update" in reason for reason in result.reasons] == [True] * count
+    accepting.check_updates()
+
+
 def test_new_value_can_edit_a_list():
     cluster = ORDERS | {"registry": {"all": {rf"HKLM\{KEY}": {"Prices": ["a"]}}}}
     members = {"cluster": cluster, "editable": ["Prices"], "new_value": lambda *_: ["b"]}

@@ -398,7 +398,7 @@ class CrashSimulation(Simulation):
 
 def _list_findings(result: Run) -> list[str]:
     findings = select_deciding(result.application_warnings)
-    return [each.text for each in result.overwrites] + [each.message for each in findings]
+    return [each.text for each in result.unaccepted_overwrites] + [each.message for each in findings]
 
 
 def crashes(

@@ -266,7 +266,7 @@ class OperatorMachine(ClusterMachine):
 
 def _describe_problems(result: Run, *, with_fix: bool) -> Iterator[str]:
     """Yield the lost updates, the findings about applications, and whatever was not analyzed."""
-    yield from (each.text for each in result.overwrites)
+    yield from (each.text for each in result.unaccepted_overwrites)
     for write in result.monitor.records:
         judged = result.judged(write)
         if judged.fate in LOSSES and not is_unavoidable_loss(result.monitor, write, judged):

@@ -35,6 +35,7 @@ from failsim.history.notes import (
     ScenarioNotes,
     doubts_to_json,
     excuse_faults,
+    list_accepted,
     list_replica_notes,
     make_step_warning,
     notes_to_json,
@@ -86,6 +87,7 @@ from failsim.judge.write_verdicts import WriteGroup as WriteGroup  # noqa: PLC04
 from failsim.judge.write_verdicts import Writes as Writes  # noqa: PLC0414 - a public name
 from failsim.judge.write_verdicts import WriteVerdict as WriteVerdict  # noqa: PLC0414 - a public name
 from failsim.judge.write_verdicts import make_write_verdict
+from failsim.syntax.note_wording import Weight
 from failsim.syntax.reason import with_arguments
 from failsim.syntax.sequences import distinct, select_instances, without_keys
 
@@ -278,7 +280,7 @@ class Verdict(ScenarioResult):
         """Those that are not about availability. They need no times, so they also apply to a symbolic run."""
         failed = failures(self.monitor, self.judged, self.anomalies)
         if self.begin.expect.changes is Invariant.SO_FAR:
-            for overwrite in self.overwrites:
+            for overwrite in self.unaccepted_overwrites:
                 lost = self.writes[overwrite.lost]
                 failed += (Failure(Subject.WRITES, lost.label or "", overwrite.text, lost.location, lost.id),)
         return tuple(failure for failure in failed if self._is_certain(failure))
@@ -339,7 +341,9 @@ class Verdict(ScenarioResult):
         notes += list_unused_answers(monitor.run_setup.stated_settings, monitor.questions)
         for command, code, text in mistakes:
             if not monitor.is_suppressed(command, code):
-                notes.append(make_step_warning(code, monitor.commands[command].step, text))
+                note = make_step_warning(code, monitor.commands[command].step, text)
+                is_unmet = code == STALE_OVERWRITE and self.begin.expect.changes is Invariant.SO_FAR  # see `failed`
+                notes.append(note.with_parts(weight=Weight.NOTE) if is_unmet else note)
         return tuple(notes)
 
     @property
@@ -428,6 +432,11 @@ class Verdict(ScenarioResult):
     def overwrites(self) -> tuple[Overwrite, ...]:
         """The writes with which an application undid someone else's change (the warning `stale-overwrite`)."""
         return tuple(find_overwrites(self.history, self.monitor.commands))
+
+    @property
+    def unaccepted_overwrites(self) -> tuple[Overwrite, ...]:
+        """The `overwrites`, unless `accept_warnings` has their code."""
+        return () if STALE_OVERWRITE in list_accepted(self.monitor.facts.scenario_notes) else self.overwrites
 
     @property
     def tracebacks(self) -> dict[tuple[str, str], int]:
