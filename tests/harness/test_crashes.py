@@ -134,6 +134,34 @@ def test_a_finding_after_the_last_write_is_reported(program):
         list(crashes(service, move))
 
 
+RESTART = ["Stop-ClusterGroup Orders", "Start-ClusterGroup Orders"]
+SAVES_AT_STOP = "try: time.sleep(1e6)\nexcept KeyboardInterrupt: write('Port', 1)"
+
+
+@pytest.mark.slow
+@pytest.mark.parametrize(
+    "during",
+    [
+        pytest.param(lambda sim: sim.do("Move-ClusterGroup Orders"), id="move"),
+        pytest.param(lambda sim: sim.do("Restart-Service Orders"), id="service"),
+        pytest.param(lambda sim: sim.do(RESTART), id="list"),
+        pytest.param(lambda sim: sim.script("\n".join(RESTART), on="NODE1"), id="script on the owner"),
+        pytest.param(lambda sim: sim.script("\n".join(RESTART), on="NODE2"), id="script on another node"),
+    ],
+)
+def test_a_step_that_the_crash_interrupts_does_not_fail_a_safe_service(program, during):
+    for sim in crashes(program(IMPORTS + SAVES_AT_STOP), during):
+        assert sim.result().reasons == ()
+        assert failsim.run(failsim.loads(sim.to_yaml())).reasons == ()
+
+
+@pytest.mark.slow
+def test_a_command_that_begins_after_the_crash_must_succeed():
+    for sim in crashes(only="registry-1:power-loss"):
+        sim.do("Move-ClusterGroup Orders -Node NODE1")
+        assert [note.code for note in sim.result().failing_warnings] == ["rejected"]
+
+
 def test_a_lock_file_outlives_the_crash_but_not_the_run(program, tmp_path):
     lock = tmp_path / "orders.pid"
     service = program(f"{IMPORTS}open({str(lock)!r}, 'x').close()\n{PAIR}\ntime.sleep(1e6)")

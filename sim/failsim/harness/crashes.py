@@ -17,6 +17,7 @@ from typing import Any, NamedTuple, Unpack
 from failsim.api import ScenarioOrPath
 from failsim.cluster.effects import Lapse
 from failsim.driver.execution.scripting.scripts import RunScript
+from failsim.driver.run import list_unfinished
 from failsim.harness.applications import Application
 from failsim.harness.callbacks import Callback, Condition
 from failsim.harness.findings import select_deciding
@@ -32,7 +33,8 @@ from failsim.harness.simulation import Simulation
 from failsim.harness.storage.cache import Damage
 from failsim.harness.tracebacks import omit_repeated_tracebacks
 from failsim.history import events
-from failsim.history.notes import ScenarioNotes
+from failsim.history.notes import INEFFECTIVE_FAULT, ScenarioNotes
+from failsim.judge.rule_ids import NOT_REACHED
 from failsim.registry import physical
 from failsim.results import Run
 from failsim.scenario.times import Time, format_time
@@ -330,6 +332,8 @@ class CrashSimulation(Simulation):
         role = self._world.plan.resources[write.resource].group
         self._applications.suspend(write.resource)
         if point.fault == KILL:  # `fault` would also run a process that restarts at once
+            if not self._world.cluster.resources[write.resource].process:  # `Stop-Service` is already ending it
+                self._accept_warnings(INEFFECTIVE_FAULT)
             self._session.start({"fault": "fail", "resource": write.resource})
         elif point.fault != AFTER_SAVE:
             self._lose_power(point)
@@ -342,6 +346,8 @@ class CrashSimulation(Simulation):
         storage = self._session.storage
         node = point.write.node
         boots = [(node, self._session.boots[node])]
+        if self._runs_script(node):
+            self._accept_warnings(NOT_REACHED)
         self.fault("crash", node=node)
         if point.damage:
             storage.cache.damage(boots, point.damage)
@@ -354,6 +360,12 @@ class CrashSimulation(Simulation):
         self._describe(*lines)
         storage.lose_unsynced(boots)
 
+    def _runs_script(self, node: str) -> bool:
+        """Whether a script of the test is under way on the node."""
+        world = self._world
+        unfinished = world.scripts.keys() - world.progress.done - self._session.authors.keys()
+        return any(world.scripts[step].node == node for step in unfinished)
+
     def _restart(self, first: _Point, second: _Point | None, within: Time, time: Time) -> None:
         """Run the recovery from the first crash, up to the second."""
         self._aim(second, self._world.recorder.last)
@@ -362,7 +374,8 @@ class CrashSimulation(Simulation):
             self._wait(lambda: False, time, "recovery")
 
     def _recover(self, write: _Write, within: Time) -> None:
-        """Wait for the writer's role."""
+        """Wait for the steps that `during` has started, and for the writer's role."""
+        self._wait(lambda: not list_unfinished(self._world, self._world.steps), within)
         role = self._world.plan.resources[write.resource].group
 
         def is_back() -> bool:
@@ -434,8 +447,9 @@ def crashes(
       order.
     - `sim.result()` also has the findings of the run without a crash. If the loop does not read it, an application's
       errors and findings are raised.
-    - A `during` function ends at the crash, although a command that it has started continues. Let a few seconds pass
-      after an operator's edit, or a power loss may also lose that edit, which fails the result.
+    - A `during` function ends at the crash. A command or script that it has started continues, and may fail because of
+      the crash. Let a few seconds pass after an operator's edit, or a power loss may also lose that edit, which fails
+      the result.
     - If the role is not back in time, failsim boots the nodes that are down, and then starts the role if it is stopped.
       It waits again after each.
     - You can drive each simulation until the loop continues. Its changes to files are then undone.

@@ -222,7 +222,7 @@ class Simulation:
         """Run a command, or a list of commands, to its end. If it fails without `fails=True`, so does `result`.
 
         `on` is the node that runs it, and `label` names its writes. With `wait=False` it only starts, so that a fault
-        can interrupt it. Other keywords are those of a scenario's `do:` step.
+        can interrupt it, which does not fail `result`. Other keywords are those of a scenario's `do:` step.
         """
         return self._run_step({"do": command, "on": on, **step}, label, wait=wait)
 

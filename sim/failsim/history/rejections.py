@@ -2,6 +2,16 @@
 
 from failsim.history.account import Entry
 from failsim.json_types import Frozen
+from failsim.registry import Win32
+
+ERRORS_OF_A_FAILING_ROLE = frozenset(
+    error.title
+    for error in (
+        *(Win32.RESOURCE_FAILED, Win32.INVALID_STATE, Win32.CLUSTER_GROUP_MOVING, Win32.PROCESS_ABORTED),
+        *(Win32.SERVICE_NOT_ACTIVE, Win32.SERVICE_ALREADY_RUNNING, Win32.BAD_NETPATH),
+    )
+)
+"""The errors of commands for a role that is failing, restarting or failing over, and for its network name."""
 
 
 class Rejection(Frozen):

@@ -229,6 +229,8 @@ def _warn_of_script_error(monitor: Monitor, step: int, why: str) -> ScenarioNote
 
 def _is_expected(monitor: Monitor, command: Command) -> bool:
     """Whether the scenario says that the command may be rejected."""
+    if command.id in monitor.interrupted:
+        return True
     expected = monitor.begin.expect.writes.get(command.label or "")
     is_edit = command.id in monitor.attempts
     if command.must_fail or (is_edit and expected is not None and Fate.REJECTED in expected.fates):

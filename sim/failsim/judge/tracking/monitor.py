@@ -37,12 +37,14 @@ from failsim.history.account import (
 from failsim.history.events import AnyEvent, Checkpoint, Trigger
 from failsim.history.key_copies import list_differences
 from failsim.history.ledger import NO_CONTEXT, HistoryError, Ledger, Place, get_context
+from failsim.history.rejections import ERRORS_OF_A_FAILING_ROLE
 from failsim.history.run_facts import (
     Addressed,
     Annotation,
     Asked,
     CommandNodes,
     Doubted,
+    Ending,
     Excused,
     Located,
     Noted,
@@ -159,15 +161,17 @@ class Monitor(MonitorState):
 
     def _command(self, event: events.Command) -> None:
         if event.error is not None:
-            self.refused[event.id] = event.error
+            self._note_refusal(event.id, event.error)
 
     def _completed(self, event: events.Completed) -> None:
         if event.error is not None:
             self._note_refusal(event.command, event.error)
 
     def _note_refusal(self, command: int, error: events.ErrorCode) -> None:
-        """Record a rejected command, and whether an optional fault of its node or destination explains that."""
+        """Record a rejected command, and whether a fault during its step, or an optional one, explains that."""
         self.refused[command] = error
+        if self._is_interrupted(self.commands[command].step, error):
+            self.interrupted |= {command}
         if (nodes := self._command_nodes.get(command)) is None:
             return
         if error.number == Win32.CLUSTER_NODE_NOT_PAUSED.value and nodes.resumed in self.missed_pauses:
@@ -178,6 +182,12 @@ class Monitor(MonitorState):
             if nodes.paused is not None and self.members[nodes.paused] != "Paused":
                 self.missed_pauses |= {nodes.paused}
 
+    def _is_interrupted(self, step: int, error: events.ErrorCode) -> bool:
+        """Whether the step began before the last fault, and a fault can cause this error."""
+        if not self.last_fault or not (error.number in _NODE_UNAVAILABLE or error.name in ERRORS_OF_A_FAILING_ROLE):
+            return False
+        return any(command.step == step and command.id < self.last_fault for command in self.commands.values())
+
     def _needs_struck_node(self, nodes: CommandNodes, error: events.ErrorCode) -> bool:
         struck = self.struck if error.number in _COMPUTER_UNAVAILABLE else self.struck - self.struck_while_stopped
         # A destination that is down for another reason rejects the command, whichever other node has failed.
@@ -185,6 +195,8 @@ class Monitor(MonitorState):
         return bool(struck & (nodes.own | nodes.named) or (are_destinations_up and struck & nodes.implied))
 
     def _fault(self, event: events.Fault) -> None:
+        if self.run_setup.ending is Ending.RECORDED:
+            self.last_fault = event.id
         if event.fault == FaultKind.THAW and self.members.get(event.node or "") in UP:  # it never left the cluster
             self.struck -= {event.node}
 

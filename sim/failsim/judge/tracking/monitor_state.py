@@ -77,6 +77,10 @@ class MonitorState(Ledger):
         self.struck_commands: frozenset[int] = frozenset()  # the commands that were rejected because of a struck node
         self.missed_pauses: frozenset[str] = frozenset()  # the nodes that those did not pause, so none can resume them
 
+        # Only a recorded run has these. It has no optional faults, but a test can crash a node in the middle of a step.
+        self.last_fault = 0  # the id of its event
+        self.interrupted: frozenset[int] = frozenset()  # the commands that such a fault has made fail
+
         # The resources and nodes.
         self.resources: Mapping[str, events.ResourceAtStart] = begin.resources
         self.deleted: frozenset[str] = frozenset()  # those that no longer exist

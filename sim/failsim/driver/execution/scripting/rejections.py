@@ -22,19 +22,10 @@ from failsim.driver.handlers.scripting.start_failures import list_failing_groups
 from failsim.history import events
 from failsim.history.account import MAYBE_REJECTED, Entry, Status
 from failsim.history.ledger import Ledger
-from failsim.history.rejections import Rejection
+from failsim.history.rejections import ERRORS_OF_A_FAILING_ROLE, Rejection
 from failsim.registry import KeyPath, Win32, physical
 from failsim.scenario.script_protocol import Execute
 from failsim.syntax.reason import Reason
-
-ERRORS_OF_A_FAILING_ROLE = frozenset(
-    error.title
-    for error in (
-        *(Win32.RESOURCE_FAILED, Win32.INVALID_STATE, Win32.CLUSTER_GROUP_MOVING, Win32.PROCESS_ABORTED),
-        *(Win32.SERVICE_NOT_ACTIVE, Win32.SERVICE_ALREADY_RUNNING, Win32.BAD_NETPATH),
-    )
-)
-"""The errors of commands for a role that is failing, restarting or failing over, and for its network name."""
 
 
 def track_result(world: World, index: int) -> None:
