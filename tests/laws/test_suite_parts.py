@@ -118,6 +118,22 @@ def test_alike_tests_of_a_small_cluster_share_only_their_proof(changes, failing,
     assert not any(each.is_part for each in results.values())
 
 
+@pytest.mark.parametrize("most_roles", [1, 10], ids=["large", "small"])
+def test_assumption_that_fails_an_objective_in_another_timing_is_a_doubt_for_each_alike_test(most_roles, monkeypatch):
+    monkeypatch.setattr("failsim.routes.tests._MAX_SEARCHED_ROLES", most_roles)
+    service = {"type": "Generic Service", "timing": {"resource_online": "5s", "resource_offline": "1s"}}
+    groups = {role: {"owner": "N1", "resources": {f"{role}Svc": service}} for role in ("Alpha", "Beta")}
+    cluster = {"release": 2019, "nodes": ["N1", "N2"], "groups": groups}
+    Path("cluster.yaml").write_text(json.dumps({"cluster": cluster}), "utf-8")
+    CliRunner().invoke(init, ["cluster.yaml", "--suite", "--no-check"], catch_exceptions=False)
+    with Path("scenarios/roles.csv").open("a", encoding="utf-8") as table:
+        table.writelines(f"{role},objective,crash,2min,\n" for role in groups)
+
+    results = judge(RunSettings(), partial(share_results, has_search=True))
+    doubts = {role: [note.key for note in each.conclusion.doubts] for role, each in results.items()}
+    assert doubts == {"Alpha": ["quorum.model"], "Beta": ["quorum.model"]}
+
+
 @pytest.mark.sampled(one_in=3)
 @pytest.mark.parametrize(
     "changes", [{}, {"VM3": {"timing": {"resource_online": "90s"}}}, {"VM2": PINNED, "VM3": PINNED}]

@@ -25,7 +25,7 @@ from failsim.driver.run import RunError
 from failsim.explore.checker.search import Progress
 from failsim.explore.parts.alike import identify_test
 from failsim.explore.parts.own import agrees, find_own_part, is_exact
-from failsim.explore.reruns.slow_end import list_own_limits
+from failsim.explore.reruns.slow_end import list_own_limits, needs_only_verdict
 from failsim.gate.suite_joint import JointTest, join_tests
 from failsim.judge.outages.estimate import Estimate
 from failsim.judge.verdict import Verdict
@@ -179,11 +179,15 @@ def _may_share(part: SharedProof, scenario: Scenario, run: Run, settings: RunSet
 def _prove(
     shared: AlikeTests | JointTest, test: Scenario, settings: RunSettings, limits: Limits, progress: Progress | None
 ) -> Check | None:
-    """Return the check that several tests share, if it passes without warnings."""
+    """Return the check that several tests share, if it passes without warnings or doubts."""
     with use_budget(settings.budget):
         if shared.proof is None:
             shared.proof = check_test(with_shared_runs(test), settings, limits, progress)
-        return shared.proof if shared.proof.meets_expectations and not shared.proof.all_warnings else None
+        proof = shared.proof
+        if not proof.meets_expectations or proof.all_warnings:
+            return None
+        # A test that borrows a proof tries other settings only in its own timing.
+        return proof if needs_only_verdict(test) or proof.passed else None
 
 
 def _judge_part(

@@ -45,9 +45,8 @@ def with_other_findings(checked: Check, work: CheckJob, run_default: Callable[[]
 def with_warnings(checked: Check, work: CheckJob, default: RunResult) -> Check:
     """Add the warnings that need a history, which the search does not keep."""
     runs = [default, *_rerun_examples(checked, work)]
-    omits_roles = (
-        checked.part is not None and not work.scenario.leaves_out_roles
-    )  # a part says nothing about the others
+    # A part says nothing about the other roles.
+    omits_roles = checked.part is not None and not work.scenario.leaves_out_roles
     if checked.unfinished or omits_roles:
         runs += Samples(work).runs
     verdicts = [run.verdict() for run in runs]
