@@ -14,6 +14,7 @@ from failsim.cli import main
 from failsim.explore import sweep as module
 from failsim.explore.runs.model_identity import digest_package
 from failsim.explore.runs.outcome import SweepJob
+from failsim.judge.failures.stored_failures import read_line
 from tests.library import ROOT
 
 EDIT = ROOT / "scenarios" / "offline-edit.yaml"
@@ -99,3 +100,36 @@ def test_an_edited_script_is_run_again(tmp_path):
     script.write_text("[Contoso.Setup]::Install()")
     assert failsim.sweep(file, seeds=2, out=tmp_path).passed is None
     assert not failsim.sweep(tmp_path / ".." / tmp_path.name / file.name, seeds=2, out=tmp_path).folder_note
+
+
+def store_failing(folder: Path, **keys: str) -> Path:
+    """Store two runs that lose an edit, of which the second also has a failure that no longer occurs."""
+    file = folder / "failing.yaml"
+    document = yaml.safe_load(EDIT.read_text("utf-8"))
+    text = yaml.safe_dump(document | {"expect": {"changes": "survive"}, **keys})
+    file.write_text(text.replace("true:", "on:"))  # PyYAML reads that key as a boolean
+    judged = SweepJob.judged
+
+    def judge_differently(work, seed):
+        outcome, entries, figures = judged(work, seed)
+        former = [read_line("quorum: expected kept, found lost")] * seed
+        return replace(outcome, failures=(*outcome.failures, *former)), entries, figures
+
+    with pytest.MonkeyPatch.context() as patched:
+        patched.setattr(module, "model_digest", lambda: "other")
+        patched.setattr(SweepJob, "judged", judge_differently)
+        failsim.sweep(file, seeds=2, out=folder)
+    return file
+
+
+def test_failure_of_both_repeated_and_outdated_runs_is_listed_once(tmp_path):
+    opened = failsim.sweep(store_failing(tmp_path), seeds=2, out=tmp_path)
+    assert opened.outdated
+    assert [share.count for share in opened.failing.values()] == [2, 1]
+
+
+def test_outdated_runs_are_no_expected_failure(tmp_path):
+    file = store_failing(tmp_path, expected_failure="ticket 7")
+    words = ["sweep", str(file), "--seeds", "2"]
+    assert CliRunner().invoke(main, words).exit_code == 0
+    assert CliRunner().invoke(main, [*words, "--out", str(tmp_path)]).exit_code == 1

@@ -136,7 +136,7 @@ def sweep(
     if csv is not None:
         write(csv, to_csv(list_sweep_rows(document)), outputs.SWEEP_TABLE)
     click.get_current_context().meta.setdefault(SWEEPS, {})[found.variant] = document
-    marked = MarkedResult(result.passed, excuse_search(result))
+    marked = MarkedResult(result.passed, "" if result.outdated else excuse_search(result))
     if as_json:
         print_result(document)
     elif not show_briefly(found, document, marked):
