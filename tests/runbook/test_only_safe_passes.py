@@ -182,6 +182,7 @@ def build_role(*, depends):
     return {"cluster": {"release": 2019, "nodes": ["A", "B"], "roles": {"Web": {"resources": resources}}}}
 
 
+IF_FLAG = r"if (Test-Path D:\flag)"
 RESTART_NAME = "Stop-ClusterResource Name; Start-ClusterResource Name"
 
 
@@ -198,6 +199,9 @@ RESTART_NAME = "Stop-ClusterResource Name; Start-ClusterResource Name"
         ("a.cmd", 'cluster res "Web App" /off /wait', True, "; Web App stays offline."),
         ("a.ps1", "Get-ClusterGroup Web | Stop-ClusterGroup; Start-ClusterResource Name", True, "stays offline."),
         ("a.cmd", "cluster group Web /off /wait", True, "stay offline."),
+        ("a.ps1", f"Stop-ClusterGroup Web\n{IF_FLAG} {{ return }}\nStart-ClusterGroup Web", False, "in some cases."),
+        ("a.ps1", f"Stop-ClusterGroup Web\n{IF_FLAG} {{ throw 'x' }}\nStart-ClusterGroup Web", True, "."),
+        ("a.ps1", f"{IF_FLAG} {{ Stop-ClusterGroup Web }}", True, "stay offline."),
         (
             "a.ps1",
             "Stop-ClusterResource Name # failsim: ignore[left-offline] agreed",

@@ -22,6 +22,7 @@ from failsim.judge.wording import join_with_and
 from failsim.scenario.cases import CHECKPOINT
 from failsim.scripts.report.findings import WARNING, LineFinding, list_warnings
 from failsim.scripts.runbook.case import Action, CheckedCase, find_command, is_probe
+from failsim.syntax.note_wording import Weight
 from failsim.syntax.reason import Reason, get_argument
 from failsim.syntax.sequences import distinct, group_pairs
 
@@ -170,9 +171,19 @@ def list_case_warnings(cases: Sequence[CheckedCase]) -> Iterator[LineFinding]:
     for warning, warned in group_pairs(distinct(found)).items():
         if all(case.forced_errors for case in warned):
             warning = warning.as_note
+        elif _is_start_skipped(warning, finished):
+            warning = warning._replace(weight=Weight.FAILURE, summary=f"{warning.summary} in some cases")
         if condition := describe_when(warned, finished):
             warning = warning._replace(message=add_condition(warning.message, condition))
         yield warning
+
+
+def _is_start_skipped(warning: LineFinding, finished: Sequence[CheckedCase]) -> bool:
+    """Whether another case starts what this line has stopped by name, so that the stop was not meant to last."""
+    if warning.id != rule_ids.LEFT_OFFLINE or warning.weight is Weight.FAILURE or not warning.summary:
+        return False
+    stopping = (case.verdict for case in finished if warning.location in case.verdict.monitor.locations.values())
+    return any(all(other.key != warning.key for other in list_warnings(run)) for run in stopping)
 
 
 def add_condition(message: str, condition: str) -> str:
