@@ -60,7 +60,7 @@ def merge_accounts(searched: Searched, main: CheckedCase, *, fails: bool, may_st
     )
     not_reached = _first_for_each_command(not_reached)
     if not_reached and not may_stop:
-        not_reached = mark_unchecked(not_reached, cases)
+        not_reached = mark_unchecked(not_reached, cases, searched.tried)
     return account.merge_sites((*unresolved, *not_reached, *assumed))
 
 

@@ -31,13 +31,16 @@ _VARIABLE = re.compile(r"\$(?:\w+:)?(\w+)")
 _ASSIGNMENT = re.compile(r"\$(?:\w+:)?(\w+)\s*(?:\+?=|\bin\b)([^\n;]*)")
 
 
-def mark_unchecked(entries: Sequence[Entry], cases: Sequence[CheckedCase]) -> list[Entry]:
-    """Give the code `UNCHECKED`, and the line that resolves it, to each command that rules out a pass."""
+def mark_unchecked(entries: Sequence[Entry], cases: Sequence[CheckedCase], tried: Sequence[CheckedCase]) -> list[Entry]:
+    """Give the code `UNCHECKED`, and the line that resolves it, to each command that rules out a pass.
+
+    `tried`: also the cases that were dropped, because their failure changed nothing.
+    """
     scenario = cases[0].scenario
     relevant = [entry for entry in entries if can_lose_change(entry, scenario)]
     marked = dict(_mark_after_needless_start(relevant, cases))
     if relevant and scenario.scripts and scenario.scripts[0].shell == "powershell":
-        marked |= _mark_unsimulated(relevant, scenario)
+        marked |= _mark_unsimulated(relevant, scenario, tried)
         marked |= _mark_hidden_by_parameters(relevant, scenario)
     return [marked.get(entry, entry) for entry in entries]
 
@@ -104,7 +107,9 @@ def _mark_hidden_by_parameters(entries: Sequence[Entry], scenario: Scenario) -> 
             yield _mark(entry, why, f"to check it, add '-- {argument}' to the command")
 
 
-def _mark_unsimulated(entries: Iterable[Entry], scenario: Scenario) -> Iterator[tuple[Entry, Entry]]:
+def _mark_unsimulated(
+    entries: Iterable[Entry], scenario: Scenario, tried: Sequence[CheckedCase]
+) -> Iterator[tuple[Entry, Entry]]:
     """Mark what needs an error that no case has, or another node's copy of a remote block at the same time."""
     from failsim.scripts.runbook.parameters import list_parallel_tests  # noqa: PLC0415 - only for PowerShell
 
@@ -114,8 +119,15 @@ def _mark_unsimulated(entries: Iterable[Entry], scenario: Scenario) -> Iterator[
         if isinstance(where, Location) and where.main_line in parallel:
             why = f"the test on {where} may run while another node stops or moves the role, which is not simulated"
             yield _mark(entry, why, "test the state after the block, or add -ThrottleLimit 1")
-        elif may_write_registry(entry) and any(get_argument(why, "guards") for why in _list_reasons(entry)):
+        elif may_write_registry(entry) and _is_in_unused_handler(entry, tried):
             yield _mark(entry, "an error handler calls it, but no simulated error enters that handler", _ENTER_HANDLER)
+
+
+def _is_in_unused_handler(write: Entry, tried: Sequence[CheckedCase]) -> bool:
+    """If a case enters the handler and still skips the write, the handler has decided against it."""
+    others = (entry for case in tried for entry in case.idle_entries if entry.command == write.command)
+    is_entered = any(get_argument(entry.why, "entered") for entry in others) and not get_argument(write.why, "entered")
+    return any(get_argument(why, "guards") for why in _list_reasons(write)) and not is_entered
 
 
 def _mark(entry: Entry, why: str, remedy: str) -> tuple[Entry, Entry]:
