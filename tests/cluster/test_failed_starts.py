@@ -239,7 +239,7 @@ def check_strictly(folder, name, text, cluster=GROUP):
 )
 def test_a_login_must_reach_every_replica(tmp_path, name, text, warns):
     result = check_strictly(tmp_path, name, text)
-    assert (result.exit_code, "warning (missing-on-replica)" in result.output) == (int(warns), warns), result.output
+    assert (result.exit_code, "error (missing-on-replica)" in result.output) == (int(warns), warns), result.output
 
 
 TWO_INSTANCES = """
@@ -267,7 +267,7 @@ cluster:
 def test_a_login_on_another_instance_does_not_reach_the_replica(tmp_path, instance, servers, warns):
     text = f"New-DbaLogin -SqlInstance {servers} -Login App"
     result = check_strictly(tmp_path, "a.ps1", text, TWO_INSTANCES % instance)
-    assert (result.exit_code, "warning (missing-on-replica)" in result.output) == (int(warns), warns), result.output
+    assert (result.exit_code, "error (missing-on-replica)" in result.output) == (int(warns), warns), result.output
 
 
 def test_the_warning_names_the_instance_if_the_statement_reaches_its_node(tmp_path):

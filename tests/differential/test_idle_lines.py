@@ -16,7 +16,7 @@ RESTART = f'net stop "Billing Service"\n{EDIT}\nnet start "Billing Service"'
 PASTED = {
     "an ignored error": (f"{QUIET_REMOVE}\n{EDIT}", True),
     "an error": (f"{REMOVE}\n{EDIT}", False),
-    "a service that the cluster restarts": (RESTART, True),
+    "a service that the cluster restarts": (RESTART, False),
     "a service outside the cluster": (f"{EDIT}\nStop-Service W32Time", True),
     "a PowerShell comment among programs": (f"# CHG-4711\n{RESTART}", False),
     "a batch comment among cmdlets": (f"rem CHG-4711\n{QUIET_REMOVE}\n{EDIT}", True),
@@ -27,7 +27,7 @@ PASTED = {
     "a comment that ends a session": (f"$x = 1\nEnter-PSSession NODE1\n{EDIT}\n# Done", True),
     "a stopped Cluster service": (f"{EDIT}\nnet stop clussvc\nStop-ClusterGroup 'Reports Role'", False),
     "a stopped Cluster service and exit": (f"{EDIT}\nnet stop clussvc\nexit\nStop-ClusterGroup 'Reports Role'", False),
-    "a service in single quotes": (RESTART.replace('"', "'"), True),
+    "a service in single quotes": (RESTART.replace('"', "'"), False),
     "a loss after exit": (f"{QUIET_REMOVE}\n{EDIT}\nexit\n{OFFLINE_EDIT}", False),
 }
 

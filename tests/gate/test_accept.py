@@ -162,11 +162,11 @@ def test_the_page_lists_every_suppressed_finding_of_a_line() -> None:
 
 
 def test_suppression_that_other_arguments_use_is_not_unused() -> None:
-    text = f"param([switch]$Stop)\nif ($Stop) {{ {STOP} }}\n{SET} # {IGNORE}\n{START}"
+    text = f"param($Stop)\nif ($Stop) {{ {STOP} }}\n{SET} # {IGNORE}\n{START}"
     procedure = Procedure("a.ps1", CLUSTER, ProcedureOptions(), text=text.encode())
     result = procedure.check()
     assert accept(procedure, result, strict=False).unused
-    assert not accept(procedure, result, strict=False, others=[ProcedureOptions(arguments=("-Stop",))]).unused
+    assert not accept(procedure, result, strict=False, others=[ProcedureOptions(arguments=("-Stop", "1"))]).unused
 
 
 def test_fix_refuses_to_rewrite_around_a_suppression() -> None:

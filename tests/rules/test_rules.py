@@ -20,7 +20,7 @@ from failsim.history.account import EXPOSED
 from failsim.history.fates import Cause, Fate
 from failsim.judge import rule_ids
 from failsim.judge.result import Standard
-from failsim.rules import CLUSTERS, FATES_WITH_CAUSES, RISKS, RULES, Example, Rule
+from failsim.rules import CLUSTERS, FATES_WITH_CAUSES, LEVELS, RISKS, RULES, Example, Rule
 from failsim.scripts.report.findings import findings
 from failsim.syntax.reason_wording import REMEDIES, WORDINGS
 from tests.support.runs import run_once
@@ -185,7 +185,7 @@ def test_explain_lists_the_ids_or_the_causes_of_a_fate() -> None:
     def listed(*words: str) -> list[str]:
         return re.findall(r"^  ([\w-]+)", explain(*words).stdout, re.MULTILINE)
 
-    assert listed() == list(RULES)
+    assert listed() == sorted(RULES, key=lambda name: list(LEVELS).index(RULES[name].level))
     assert sorted(listed("lost")) == sorted(Cause)
     assert "unknown-value" in listed("not", "analyzed")
 

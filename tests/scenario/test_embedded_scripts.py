@@ -37,11 +37,12 @@ def test_the_result_does_not_depend_on_the_setting(lines, passed, cases):
     assert failsim.check(embed(*lines, **cases)).passed is passed
 
 
-@pytest.mark.parametrize("cases", [{}, {"cases": "all"}], ids=["plain", "cases"])
-@pytest.mark.parametrize(("accepted", "passed"), [({}, None), ({"accept_warnings": ["not-reached"]}, True)])
-def test_an_edit_that_is_never_reached_is_inconclusive_until_it_is_accepted(cases, accepted, passed):
+@pytest.mark.parametrize(
+    ("settings", "passed"), [({}, None), ({"accept_warnings": ["not-reached"]}, True), ({"cases": "all"}, True)]
+)
+def test_only_a_search_of_all_cases_shows_that_a_branch_is_dead(settings, passed):
     lines = f"if (1 -eq 2) {{ {EDIT}1 }} else {{ {EDIT} }}", "Stop-ClusterGroup Orders; Start-ClusterGroup Orders"
-    scenario = embed(*lines, **cases, **accepted)
+    scenario = embed(*lines, **settings)
     assert failsim.check(scenario).passed is failsim.run(scenario).passed is passed
 
 

@@ -51,7 +51,10 @@ WRONG_PASSES = {
         "Get-ClusterGroup | Out-GridView -PassThru | Stop-ClusterGroup; <edit>", INCONCLUSIVE, "unknown-value"
     ),
     "a script whose writes are all skipped": Script(
-        "param([switch]$Apply) if ($Apply) { <unsafe edit> }", INCONCLUSIVE, "nothing-checked"
+        "param($Level) if ($Level) { <unsafe edit> }", INCONCLUSIVE, "nothing-checked"
+    ),
+    "a script that loses its write with a switch": Script(
+        "param([switch]$Apply) if ($Apply) { <unsafe edit> }", FAIL, "unprotected", "with the argument -Apply"
     ),
     "a line that no node runs with --each-node": Script(
         "if ($false) { <edit> }", INCONCLUSIVE, "nothing-checked", each_node=True
