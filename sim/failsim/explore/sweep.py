@@ -543,7 +543,7 @@ def _summarize(work: SweepJob, seeds: int, batches: list[SeedBatch], *, outdated
         runs |= {seed: figures for seed, figures in numbered if figures is not None and seed < seeds}
 
     # Outdated outcomes keep their stored lines. Those that repeat come later, so their records stand for both.
-    records = {str(failure): failure for outcome in seeds_of for failure in outcome.failures}
+    records = {str(failure): failure for outcome in seeds_of for failure in outcome.failures if outdated}
     labels = distinct(label for outcome in outcomes for label, _, _ in outcome.writes)
     entries = _collect_entries(work, batches, seeds)
     unresolved = {entry: seed for entry, seed in entries.items() if entry.status is Status.UNRESOLVED}
@@ -556,7 +556,7 @@ def _summarize(work: SweepJob, seeds: int, batches: list[SeedBatch], *, outdated
             for label in labels
         },
         anomalies=count_by(lambda outcome: outcome.anomalies),
-        failing=count_by(lambda outcome: distinct(records[str(failure)] for failure in outcome.failures)),
+        failing=count_by(lambda outcome: distinct(records.get(str(failure), failure) for failure in outcome.failures)),
         left=tuple(f"{describe_unresolved(entry)}, first with seed {seed}" for entry, seed in unresolved.items()),
         unresolved=tuple(unresolved),
         assumptions=tuple(entry for entry in entries if entry not in unresolved),
