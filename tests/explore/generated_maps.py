@@ -125,7 +125,7 @@ def check_seed(seed):
         for source in (default_choice, SeededSource(draw.randrange(10**6))):
             outcome = run_at(scenario, names, point, source)
             assert fates_of(outcome) in drawn.fates(*point), (point, outcome)
-            assert set(outcome.failures) <= set(drawn.failures), (point, outcome)
+            assert set(outcome.failures) <= set(drawn.failing), (point, outcome)
             tally["runs"] += 1
     if drawn.picture:
         tally["sentences"] += check_words(drawn, scenario, draw)

@@ -101,7 +101,7 @@ def test_a_small_check_finds_a_setting_that_decides_only_rare_timings():
         {"at": "125min", "fault": "crash", "node": "A"},
     ]
     result = failsim.check(crash(**PAIR, release=2016) | {"steps": steps, "expect": {"quorum": "kept"}})
-    assert (result.passed, [note.key for note in result.deciding]) == (True, ["timing.node_boot"])
+    assert (result.passed, [note.key for note in result.deciding]) == (None, ["timing.node_boot"])
 
 
 @pytest.mark.sampled(one_in=3)

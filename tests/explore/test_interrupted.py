@@ -25,6 +25,10 @@ DRIVER = f"""
 import os, signal, sys
 from contextlib import contextmanager
 from failsim.cli import explore, main
+from failsim.explore.check import check
+from failsim.explore.checker.search import HISTORIES
+
+check.__wrapped__.__kwdefaults__["reductions"] = HISTORIES  # so that the search is long enough
 
 @contextmanager
 def drawn(what, logs=False):
@@ -62,7 +66,7 @@ def interrupted(*arguments: str) -> tuple[int, str, str]:
 @pytest.mark.parametrize("jobs", ["1", "2"])
 @pytest.mark.slow
 def test_interrupted_check_reports_findings_and_is_incomplete(jobs: str) -> None:
-    status, out, err = interrupted("check", WINDOW, "--search", "histories", "--jobs", jobs, "--json")
+    status, out, err = interrupted("check", WINDOW, "--jobs", jobs, "--json")
     document = json.loads(out)
     assert status == 130
     assert document["complete"] is False

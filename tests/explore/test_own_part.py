@@ -95,7 +95,7 @@ def test_failure_that_only_the_part_has_is_not_reported():
     scenario = load([CRASH], groups, web={"max_downtime": f"{worst // 1000 + 1}ms"})
     assert not is_exact(find_own_part(scenario), scenario)
     assert failsim.check(find_own_part(scenario)).passed is False
-    assert failsim.check(scenario, details=False).passed
+    assert failsim.check(scenario, details=False).meets_expectations
 
 
 @pytest.mark.slow
@@ -106,7 +106,7 @@ def test_queue_that_never_forms_causes_no_warning(limit, codes):
         groups |= role(name, "N3", checkpoints=[rf"SOFTWARE\{name}"])
     checked = failsim.check(load([CRASH], groups, web={"max_downtime": limit}), details=False)
     assert checked.part is not None
-    assert (checked.passed, [each.code for each in checked.all_warnings]) == (True, codes)
+    assert (checked.passed, [each.code for each in checked.all_warnings]) == (None if codes else True, codes)
 
 
 SLOW = {"timing": {"resource_online": "100s"}}

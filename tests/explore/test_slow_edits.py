@@ -63,6 +63,6 @@ def test_each_command_warns_and_claims_no_proof(tmp_path, monkeypatch, command):
     monkeypatch.chdir(tmp_path)
     (tmp_path / "restart.yaml").write_text(restart().to_yaml(), encoding="utf-8")
     plain, strict = (call(*command.split(), "restart.yaml", *flags) for flags in ((), ("--strict",)))
-    assert (plain.exit_code, strict.exit_code) == (0, 1)
+    assert (plain.exit_code, strict.exit_code) == (3, 1)
     assert all(WARNING in " ".join(result.output.split()) for result in (plain, strict))
     assert not any(claim in plain.output.splitlines()[-1] for claim in ("every timing", "any possible timing"))

@@ -114,7 +114,7 @@ STATED = {"resource_online": "5s", "resource_offline": "5s"}
 @pytest.mark.parametrize(("limit", "codes"), [("80s", WARNING), pytest.param("100s", [], marks=pytest.mark.long)])
 def test_a_fault_can_be_worst_at_another_time_with_slow_durations(judge, limit, codes):
     result = judge(build(limit, steps=[MOVE], may=MAY_CRASH))
-    assert (result.passed, list_codes(result)) == (True, codes)
+    assert (result.passed, list_codes(result)) == (None if codes else True, codes)
     assert round(result.estimate.ranges["Shop"].high / SECOND) in (99, 100)
 
 

@@ -72,7 +72,7 @@ def test_an_audit_without_registry_data_finds_a_wrong_standby_address(tmp_path):
     for export in write_collection(tmp_path, manifest).glob("*/registry.reg"):
         export.unlink()
     result = failsim.audit(tmp_path)
-    assert result.exit_code == 3
+    assert result.exit_code == 1
     assert "Shop cannot start on B1" in result.risks[0].text
 
 

@@ -157,7 +157,7 @@ def test_the_collector_reads_single_values_but_no_identity(tmp_path, options):
     Collector(run, run.finish(), tmp_path, **options)
 
     result, manifest = failsim.audit(tmp_path), (tmp_path / "cluster.json").read_text()
-    assert (result.exit_code, sorted(texts(result))) == (0, ["blocked-service", "nodes-differ"])
+    assert (result.exit_code, sorted(texts(result))) == (1, ["blocked-service", "nodes-differ"])
     assert failsim.audit(tmp_path, strict=True, accept=list(texts(result))).reasons == ()
     with pytest.raises(ValueError, match="node-not-upp"):
         failsim.audit(tmp_path, accept="node-not-upp")
@@ -192,8 +192,9 @@ def test_without_keys_only_a_strict_review_decides(tmp_path, changes, code):
     manifest.write_text(json.dumps(about | changes))
     result = failsim.audit(tmp_path)
     assert result.risks
-    assert "INCONCLUSIVE: no registry key was compared" in render_audit_page(result)
-    assert (result.exit_code, failsim.audit(tmp_path, strict=True).exit_code) == (3, code)
+    has_fault = code == 1
+    assert ("INCONCLUSIVE: no registry key was compared" in render_audit_page(result)) is not has_fault
+    assert (result.exit_code, failsim.audit(tmp_path, strict=True).exit_code) == (1 if has_fault else 3, code)
 
 
 @pytest.mark.parametrize(

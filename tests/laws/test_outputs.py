@@ -29,7 +29,9 @@ from tests.support.runs import run_once
 
 CLUSTER = r"""
 cluster:
+  release: 2003
   nodes: [A, B]
+  timing: {resource_online: 1s, resource_offline: 1s}
   groups: {App: {resources: {Svc: {checkpoints: ['SOFTWARE\App']}}}}
 registry: {all: {HKLM\SOFTWARE\App: {Port: 80}}}
 """

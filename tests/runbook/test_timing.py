@@ -229,6 +229,6 @@ def test_batch_loop_passes_quickly_unless_its_count_ends_it(
 )
 def test_a_wait_covers_only_the_resources_that_its_command_needs(wait: str, passed: bool) -> None:
     lines = EDIT, "Stop-ClusterGroup Role", "Start-ClusterResource App -Wait 0", wait, "Start-Sleep 5"
-    text = "\n".join((*lines, "Stop-ClusterResource App", "Start-ClusterResource App"))
+    text = "\n".join((*lines, "Stop-ClusterResource App", "Start-ClusterGroup Role"))
     cluster = SERVICE.resource("Role", "Cache").resource("Role", "Web", depends_on=["App"]).load()
     assert failsim.check_procedure("change.ps1", cluster, text=text, check=True, jobs=1).passed is passed
