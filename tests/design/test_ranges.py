@@ -20,7 +20,7 @@ GATE = "--require one-node --jobs 1 --max-downtime"
 ACCEPTING = document() | {"accept_warnings": ["unmeasured-duration"]}
 LIMITS = {
     "the low end misses it": (document(), "27s", 1, False),
-    "only the low end meets it": (document(), "56s", 0, True),
+    "only the low end meets it": (document(), "56s", 3, True),
     "strict": (document(), "56s --strict", 1, True),
     "the slow end meets it": (document(), "57s --strict", 0, False),
     "measured": (document(timing=MEASURED), "28s --strict", 0, False),
@@ -44,7 +44,7 @@ def test_a_limit_passes_cleanly_only_at_the_slow_end(name, mode):
     assert result.exit_code == exit_code
     assert ("It holds if Web starts within 29 s" in " ".join(result.stdout.split())) is warns
     if mode == "--json":
-        assert json.loads(result.stdout)[0]["passed"] is (exit_code == 0)
+        assert json.loads(result.stdout)[0]["passed"] is {0: True, 1: False, 3: None}[exit_code]
 
 
 def test_an_outage_that_no_example_has_still_gets_a_range():

@@ -57,12 +57,12 @@ def test_a_review_names_the_failure_that_a_setting_decides():
     )
 
 
-def survive(folder, designs, *options):
+def survive(folder, designs, *options, exit_code=0):
     for name, design in designs.items():
         (folder / name).write_text(json.dumps(design), encoding="utf-8")
     baseline = ["--baseline", str(folder / "old.yaml")] * ("old.yaml" in designs)
     result = CliRunner().invoke(main, ["survive", str(folder / "new.yaml"), "--jobs", "1", *baseline, *options])
-    assert result.exit_code == 0, result.output
+    assert result.exit_code == exit_code, result.output
     return " ".join(result.output.split())
 
 
@@ -76,8 +76,17 @@ def survive(folder, designs, *options):
 )
 def test_a_review_tests_its_limit_on_downtime(tmp_path, files, limit, is_shown):
     designs = dict.fromkeys(files, crash(**PAIR))
-    output = survive(tmp_path, designs, "--require", "one-node", "--max-downtime", limit)
+    output = survive(
+        tmp_path, designs, "--require", "one-node", "--max-downtime", limit, exit_code=3 if is_shown else 0
+    )
     assert ("With 30, App exceeds --max-downtime after a failure of node B." in output) is is_shown
+
+
+@pytest.mark.parametrize(("quorum", "exit_code"), [({}, 3), ({"quorum": "CloudWitness"}, 0)], ids=["assumed", "stated"])
+def test_a_requirement_is_not_met_by_an_assumed_witness(tmp_path, quorum, exit_code):
+    cluster = {"release": 2022, "nodes": ["A", "B"], "roles": {"App": {"service": "Svc"}}} | quorum
+    output = survive(tmp_path, {"new.yaml": {"cluster": cluster}}, "--require", "one-node", exit_code=exit_code)
+    assert ("it passes if the cluster has a disk witness" in output) is bool(exit_code)
 
 
 @pytest.mark.long

@@ -102,8 +102,13 @@ def _run_example(design: Design, combination: Combination, slowest_for: str | No
     return Example(combination, scenario, run_scenario(scenario, source=source))
 
 
-def find_deciding_in(examples: Iterable[Example], margins: Margins, known: Sequence[str] = ()) -> ScenarioNotes:
-    """Return a note for each assumed setting that decides whether a role comes back, and in time, in an example."""
+def find_deciding_in(
+    examples: Iterable[Example], margins: Margins, known: Sequence[str] = (), *, are_required: bool = False
+) -> ScenarioNotes:
+    """Return a note for each assumed setting that decides whether a role comes back, and in time, in an example.
+
+    `are_required`: the examples meet a requirement, so such a setting is a doubt.
+    """
     notes: dict[str, ScenarioNote] = {}
     for example in examples:
         combination, scenario, run = example
@@ -119,6 +124,7 @@ def find_deciding_in(examples: Iterable[Example], margins: Margins, known: Seque
             scope=scope,
             compare_further=compare,
             standard=Standard.EXPECTATIONS,
+            must_end_alike=are_required,
         )
         notes |= {note.key: note for note in found}
     return tuple(notes.values())

@@ -4,14 +4,16 @@ from collections.abc import Callable, Iterator, Sequence
 
 from msgspec.structs import replace
 
+from failsim.design.examples import find_deciding_in
 from failsim.design.failures import Combination, Kind, Order, find_untried_adapter, list_combinations
 from failsim.design.ranges import SlowRow
 from failsim.design.results import SUMMARY, Survival, Survives, format_bound
 from failsim.explore.reruns.slow_end import find_budget
-from failsim.history.notes import ScenarioNote
+from failsim.history.notes import ScenarioNote, ScenarioNotes
 from failsim.judge.findings.missed_limits import Limit, warn_of_missed_limits
 from failsim.judge.result import combine_results
 from failsim.report.account import describe_failing_warnings
+from failsim.syntax.note_wording import Weight
 from failsim.syntax.sequences import distinct
 
 CLASSES = (
@@ -48,15 +50,26 @@ def is_restricted(survival: Survival) -> bool:
 
 
 def with_requirement(survival: Survival, classes: Sequence[str], limit: int | None, *, strict: bool) -> Survival:
-    """Record whether the design meets the requirement, and warn if it does so only with quick starts and stops."""
+    """Record whether the design meets the requirement, which must not depend on what its file omits."""
     if not (classes or strict):
         return survival
     survival = with_margins(survival, classes, limit)
     if limit is not None and (missed := [row for row in list_required_rows(survival) if row.top > limit]):
         survival = replace(survival, limit_warnings=(_warn_of_slow_end(survival, missed, limit),))
     survival = replace(survival, is_strict=strict)
+    if classes and not any(list_unmet(survival, classes, limit)):
+        survival = replace(survival, doubts=_find_doubts(survival, classes))
     unmet = {why: passed for passed, why in list_unmet(survival, classes, limit)}
     return replace(survival, passed=combine_results(*unmet.values()), reasons=tuple(unmet))
+
+
+def _find_doubts(survival: Survival, classes: Sequence[str]) -> ScenarioNotes:
+    """Return why another usual value of something that the file omits could break the requirement."""
+    if slow := tuple(note for note in survival.all_warnings if note in survival.limit_warnings):
+        return slow
+    required = (each for each in survival.examples if any(is_in_class(each.combination, name) for name in classes))
+    deciding = find_deciding_in(required, survival.margins, survival.covered_settings, are_required=True)
+    return tuple(note for note in deciding if note.weight is Weight.DOUBT)
 
 
 def list_required_rows(survival: Survival) -> list[SlowRow]:
@@ -119,6 +132,8 @@ def list_unmet(survival: Survival, classes: Sequence[str], limit: int | None) ->
             elif answer.downtime > limit:
                 condition = f", {answer.reason}" if answer.placed else ""
                 yield False, f"{role} is down for up to {format_bound(answer.downtime)} {after}{condition}"
+    for doubt in survival.doubts:
+        yield None, ("it passes if " if doubt.is_assumption else "") + doubt.parts.statement.removesuffix(".")
     if survival.is_strict:
         yield from _list_strict_failures(survival)
 

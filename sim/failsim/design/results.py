@@ -221,6 +221,9 @@ class Survival(Frozen, dict=True):
     limit_warnings: ScenarioNotes = ()
     """A warning if that limit is met only with quick starts and stops."""
 
+    doubts: ScenarioNotes = ()
+    """The assumptions and warnings that keep a requirement from passing, although it is met as simulated."""
+
     is_strict: bool = False
     passed: bool | None = None
     """Whether the design meets `classes`, `max_downtime` and `strict`. None if inconclusive, or if none is given."""
@@ -304,9 +307,13 @@ class Survival(Frozen, dict=True):
         """The assumed settings whose alternative changes a `yes` or a `no`, in a sample of the failures."""
         definite = {cell.combination for cell in self.cells if cell.survives in (Survives.YES, Survives.NO)}
         examples = (each for each in self.examples if each.combination in definite)
-        # The ranges cover slow starts and stops. A note is needed only if a pass without a warning can depend on them.
+        return find_deciding_in(examples, self.margins, self.covered_settings)
+
+    @property
+    def covered_settings(self) -> Sequence[str]:
+        """The ranges cover slow starts and stops. They need reruns only if a clean pass can depend on them."""
         is_open = not self.limit_warnings and (self.margins or any(row.top == inf for row in self.main_slow_rows))
-        return find_deciding_in(examples, self.margins, () if is_open else DURATION_KEYS)
+        return () if is_open else DURATION_KEYS
 
     def list_slow_rows(self, cells: Iterable[Cell]) -> list[SlowRow]:
         """Return the answers whose downtime depends on unmeasured durations, the longest at the slow end first."""

@@ -68,6 +68,7 @@ def find_deciding(
     compare_further: Callable[[Scenario, Sequence[Verdict]], str] = lambda *_: "",
     check_again: Callable[[Scenario], str | None] = lambda _: None,
     standard: Standard = Standard.FINDINGS,
+    must_end_alike: bool = False,
 ) -> ScenarioNotes:
     """Return a note for each assumed setting that changes the result of these runs, of which failing ones come first.
 
@@ -75,13 +76,16 @@ def find_deciding(
     `used`: the assumptions of a search that passed. Those that its examples cannot test are returned too.
     `compare_further` receives a changed scenario whose runs have the same result, and describes any other effect.
     `check_again` describes a failure in any timing. It returns "" if every run passes, and None if it cannot tell.
-    `standard`: what counts against a run.
+    `standard`: what counts against a run. `must_end_alike`: another ending, or a further effect, also breaks a pass.
     """
     scenario = job.scenario
     sources, stated = _run_examples(job, examples, only_run, standard)
 
     def repeat(changed: Scenario, until: int | None = job.until) -> list[Verdict]:
         return [Job(changed, job.policy, until).rerun(source).verdict().held_to(standard) for source in sources]
+
+    def weigh(text: str) -> Effect:
+        return Effect(text, breaks_pass=must_end_alike and bool(text))
 
     def compare(plan: ClusterPlan, until: int | None = job.until) -> Effect:
         if scenario.applications:
@@ -96,12 +100,12 @@ def find_deciding(
         # The whole cluster is needed only to describe an effect.
         part = find_exact_part(changed, job.policy) if has_passed else None
         if part and _all_pass(others := repeat(part, until)):
-            return in_some_timing or Effect(compare_further(changed, others))
+            return in_some_timing or weigh(compare_further(changed, others))
         others = repeat(changed, until)
         effect = _compare_verdicts(stated, others, scope)
         if not (effect or scenario.expect.stated):
-            effect = Effect(_compare_endings(stated, others, scope))
-        return effect or in_some_timing or Effect(compare_further(changed, others))
+            effect = weigh(_compare_endings(stated, others, scope))
+        return effect or in_some_timing or weigh(compare_further(changed, others))
 
     def compare_slower(plan: ClusterPlan) -> Effect:
         """An effect does not count if the run merely ends during a slow start or boot."""
