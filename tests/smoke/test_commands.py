@@ -23,13 +23,14 @@ expect: {writes: {edit: kept}}
 LOSS = {"loss.yaml": scenario(OFFLINE_EDIT)}
 LOST = "FAIL: Port = 81 is lost, because it was set while Svc was offline."
 CLUSTER_FILE = {"cluster.yaml": scenario()}
+WITH_WITNESS = {"cluster.yaml": scenario(cluster=cluster(quorum="CloudWitness"))}
 EXPORTS = {
     f"{port}.reg": reg_file(r"[HKEY_LOCAL_MACHINE\SOFTWARE\App]", f'"Port"=dword:{port:08x}') for port in (80, 81)
 }
 
 EXAMPLES = {
     "demo": Command("demo", 0, "silently reverts a registry change", "offline-edit"),
-    "survive": Command("survive cluster.yaml --require one-node --no-suggest --jobs 1", 0, "PASS", files=CLUSTER_FILE),
+    "survive": Command("survive cluster.yaml --require one-node --no-suggest --jobs 1", 0, "PASS", files=WITH_WITNESS),
     "run": Command("run loss.yaml", 1, "Port = 81 is LOST (offline-edit)", LOST, files=LOSS),
     "sweep": Command("sweep loss.yaml --seeds 3 --jobs 1", 1, "3 runs", "offline-edit", "FAIL", files=LOSS),
     "compare": Command("compare loss.yaml --policy overwrite --policy merge", 0, "lost", "kept", files=LOSS),

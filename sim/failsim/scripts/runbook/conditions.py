@@ -183,7 +183,8 @@ def _is_start_skipped(warning: LineFinding, finished: Sequence[CheckedCase]) -> 
     if warning.id != rule_ids.LEFT_OFFLINE or warning.weight is Weight.FAILURE or not warning.summary:
         return False
     stopping = (case.verdict for case in finished if warning.location in case.verdict.monitor.locations.values())
-    return any(all(other.key != warning.key for other in list_warnings(run)) for run in stopping)
+    stays_offline = {any(other.key == warning.key for other in list_warnings(run)) for run in stopping}
+    return stays_offline == {True, False}
 
 
 def add_condition(message: str, condition: str) -> str:
