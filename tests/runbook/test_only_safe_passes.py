@@ -257,3 +257,12 @@ def test_a_loss_that_an_unresolved_line_cannot_prevent_fails(lines):
 )
 def test_no_edit_is_listed_as_kept_below_a_line_that_could_lose_it(lines, is_listed):
     assert ("kept: Port" in shown(check(*lines))) is is_listed
+
+
+@pytest.mark.parametrize(("name", "passed"), [("-LiteralPath", True), ("-LP", None)])
+def test_an_alias_that_windows_powershell_lacks_is_no_pass(name, passed):
+    service = {"checkpoints": [r"SOFTWARE\Web"]}
+    cluster = {"release": 2019, "nodes": ["A", "B"], "roles": {"Web": {"resources": {"Service": service}}}}
+    document = {"cluster": cluster, "registry": {"all": {r"HKLM\SOFTWARE\Web": {"Port": 80}}}}
+    text = rf"Set-ItemProperty {name} HKLM:\SOFTWARE\Web -Name Port -Value 81"
+    assert failsim.check_procedure("a.ps1", document, text=text).passed is passed

@@ -185,8 +185,8 @@ def _of_items(name: str, values: str, switches: str, positions: str, others: str
     return cmdlet(name, values, switches, positions, piped, f"{others} {shared} UseTransaction")
 
 
-_PATH = "Path LiteralPath|PSPath|LP"
-_ONE_PATH = "[string]Path [string]LiteralPath|PSPath|LP"
+_PATH = "Path LiteralPath|PSPath"
+_ONE_PATH = "[string]Path [string]LiteralPath|PSPath"
 _PROPERTY = "[string]Name|PSProperty"
 _CHANGES = "Force +PassThru +Confirm"
 
