@@ -22,7 +22,7 @@ from failsim.judge.wording import join_with_and
 from failsim.scenario.model import Scenario
 from failsim.scripts.runbook.case import SKIPPED, CheckedCase
 from failsim.scripts.runbook.search import NO_TIME_FOR_OWNERS, OUT_OF_TIME, Searched
-from failsim.scripts.runbook.unchecked import mark_unchecked
+from failsim.scripts.runbook.unchecked import enters_handler, mark_unchecked
 from failsim.syntax import lazy_re as re
 from failsim.syntax.reason import HarmlessOffer, Reason, get_argument, get_kind
 from failsim.syntax.sequences import distinct
@@ -195,7 +195,7 @@ def _doubt_handler(write: Entry, cases: Sequence[CheckedCase]) -> Entry | None:
             if entry.command != write.command:
                 continue
             stop = entry.code == account.STOPPED and get_argument(entry.why, "where")
-            is_entered = get_argument(entry.why, "entered") and not get_argument(write.why, "entered")
+            is_entered = enters_handler(entry, write)
             is_entered = is_entered or (len(case.forced_failures) == 1 and _stops_in_new_scope(failed, entry, write))
             if get_argument(entry.why, "guards"):
                 has_stop = any(_ERROR_ACTION_STOP.search(script.code) for script in case.scenario.scripts)

@@ -123,10 +123,15 @@ def _mark_unsimulated(
             yield _mark(entry, "an error handler calls it, but no simulated error enters that handler", _ENTER_HANDLER)
 
 
+def enters_handler(entry: Entry, write: Entry) -> bool:
+    """Whether the case of `entry` enters the handler or function around this write, unlike the case of `write`."""
+    return bool(get_argument(entry.why, "entered")) and not get_argument(write.why, "entered")
+
+
 def _is_in_unused_handler(write: Entry, tried: Sequence[CheckedCase]) -> bool:
     """If a case enters the handler and still skips the write, the handler has decided against it."""
     others = (entry for case in tried for entry in case.idle_entries if entry.command == write.command)
-    is_entered = any(get_argument(entry.why, "entered") for entry in others) and not get_argument(write.why, "entered")
+    is_entered = any(enters_handler(entry, write) for entry in others)
     return any(get_argument(why, "guards") for why in _list_reasons(write)) and not is_entered
 
 
