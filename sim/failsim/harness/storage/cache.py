@@ -23,7 +23,7 @@ Boot = tuple[str, int]
 
 
 class Damage(StrEnum):
-    """What a power loss does to a write that is under way. Each value ends the names of its crash points."""
+    """The effect of a power loss on a write that is under way. Each value ends the names of its crash points."""
 
     TORN_APPEND = "torn"
     TORN_OVERWRITE = "torn-overwrite"

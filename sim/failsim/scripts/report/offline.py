@@ -1,4 +1,4 @@
-"""What a procedure leaves offline, and the stops whose real effect may surprise its author."""
+"""The resources that a procedure leaves offline, and the stops whose real effect may surprise its author."""
 
 from collections.abc import Iterator
 from typing import NamedTuple

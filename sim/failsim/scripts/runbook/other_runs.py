@@ -1,4 +1,4 @@
-"""What runs of a script with other arguments or data add to its result. `undo` and `switches` choose those runs."""
+"""The findings from runs of a script with other arguments or data. `undo` and `switches` choose those runs."""
 
 from collections.abc import Callable, Iterable, Iterator, Sequence
 from contextlib import suppress

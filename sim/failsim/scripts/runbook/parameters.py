@@ -1,4 +1,4 @@
-"""What may decide the conditions of a PowerShell script: a parameter without an argument, or another node.
+"""The inputs that may decide a PowerShell script's conditions: a parameter without an argument, or another node.
 
 Scopes and the order of statements are ignored, so a condition may be listed for too many parameters.
 """
@@ -194,7 +194,7 @@ def _find_influences(tree: ast.Script) -> dict[str, list[str]]:
 
 
 def _get_target(node: ast.Node) -> ast.Node | None:
-    """What a node assigns to, or the collection to which it adds."""
+    """The target of an assignment, or the collection to which a call adds."""
     match node:
         case ast.Assignment():
             return node.target
