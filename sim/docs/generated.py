@@ -266,7 +266,8 @@ def typed() -> str:
     lines += [
         "",
         "`Stop-Cluster` takes every role offline on its owner node, and then stops the Cluster service on all nodes. "
-        "No role moves. `Start-Cluster` starts all nodes, and the roles that were online return.",
+        "No role moves. `Start-Cluster` starts all nodes in any order, "
+        "and the roles that were online return, possibly elsewhere.",
     ]
     lines += ["", "## Alternatives to unsupported commands", "", "| Command | What to do instead |", "| --- | --- |"]
     for instead in dict.fromkeys(ALTERNATIVES.values()):

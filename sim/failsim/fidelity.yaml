@@ -1796,6 +1796,14 @@ chapters:
         pins:
           - tests/cluster/test_stop_cluster.py::test_no_node_loses_its_vote_or_misses_a_change
         set: 'scenario: steps'
+      - id: start-cluster-order
+        statement: 'Start-Cluster starts the nodes in listed order. A check lets any one node start last, so that the others can take its roles.'
+        source: ['our default']
+        strength: assumed
+        code: [failsim.driver.execution.start_order.starts_last]
+        pins:
+          - tests/cluster/test_stop_cluster.py::test_any_node_can_start_last_and_lose_its_role
+        set: 'scenario: choices'
       - id: killed-service-noticed
         statement: 'From Windows Server 2016 on, connected nodes notice a killed Cluster service after 4 s, without waiting for heartbeats.'
         source: ['fact 209']
@@ -2498,7 +2506,7 @@ chapters:
         statement: 'At most a quarter of the nodes can be quarantined at a time, or one node in a cluster with fewer than four.'
         source: ['fact 169', 'page urtech.ca 2018-03']
         strength: documented
-        code: [failsim.cluster.quarantine.can_quarantine_more]
+        code: [failsim.cluster.quarantine.count_free_places]
         pins:
           - tests/cluster/test_quarantine.py::test_at_most_a_quarter_of_nodes_are_quarantined
       - id: wsfc-quarantine-by-members

@@ -121,3 +121,9 @@ def test_quarantined_node_can_form_a_cluster_when_no_member_is_left() -> None:
     verdict = run(failing("N1", 1, 10, 20) + down + up)
     assert kept_out(verdict) == {"N1"}
     assert 40 * MINUTE < joined(verdict) < 42 * MINUTE
+
+
+@pytest.mark.parametrize(("option", "node"), [(0, "N1"), (1, "N2")])
+def test_either_of_two_nodes_that_leave_together_can_be_quarantined(option, node):
+    split = "  - {at: 1min, fault: partition, between: [[N1, N2], [N3, N4, N5]], for: 1min, repeat: 3, every: 5min}\n"
+    assert kept_out(run(f"{split}choices: {{quarantined/1: {option}}}\n", nodes=5)) == {node}

@@ -88,3 +88,18 @@ def test_no_timing_moves_a_role():
     stop = STOP | {"at": {"between": ["1s", "9s"]}}
     scenario = spread("ABCD").steps(stop).expect(roles={"all": {"max_failovers": 0, "max_outages": 1}})
     assert failsim.check(scenario.load(), details=False).passed is True
+
+
+@pytest.mark.slow
+@pytest.mark.parametrize("names", ["ABC", "BAC", "CBA"])
+def test_any_node_can_start_last_and_lose_its_role(names):
+    cluster = spread(names, quorum={"model": "NodeMajority"}).role("Web", owner="A").steps(STOP, START)
+    assert failsim.check(cluster.expect(roles={"Web": {"online": True}}).load(), details=False).passed is True
+    assert failsim.check(cluster.expect(roles={"Web": {"max_failovers": 0}}).load(), details=False).passed is False
+
+
+@pytest.mark.parametrize("late", ["A", "AB"])
+def test_only_one_node_starts_last(late):
+    choices = {f"starts-last/{node}/1": 1 for node in late}
+    result = spread("ABCD", quorum=CLOUD).steps(STOP, START).having(choices=choices).run()
+    assert [each.node for each in select(result, events.NodeState, state="Up")] == list("BCDA")

@@ -94,6 +94,13 @@ def test_the_checkpoint_is_drawn_where_the_cluster_keeps_it(settings, store):
     assert read_texts(draw_in_own_axes(run.at("1min").plot))[-3:] == [store, "Checkpoint saved", "81"]
 
 
+def test_a_role_that_returns_without_an_auxiliary_resource_is_partly_online():
+    cluster = nodes("A", "B", release=2022).resource("Shop", "Till")
+    cluster = cluster.resource("Shop", "Agent", auxiliary=True, properties={"RestartAction": 1})
+    run = cluster.steps(fault("unavailable", resource="Agent", node="B"), fault("crash", node="A")).run()
+    assert any("Shop came partly online on B." in panel.caption for panel in list_panels(run, 6))
+
+
 def test_a_warning_does_not_replace_the_reason():
     edit = do(r"reg add HKLM\SOFTWARE\Shop /v Port /d 81 /f")  # this also changes the type
     run = SHOP.steps("Stop-ClusterResource Till", edit, "Start-ClusterResource Till").run()

@@ -12,6 +12,7 @@ from failsim.cluster.effects import (
     AwaitReboot,
     FormDatabase,
     JoinDatabase,
+    Lapse,
     LoseVolume,
     NodeOperation,
     PickOwner,
@@ -94,7 +95,7 @@ class StartService(NodeOperation):
             return  # it must be reinstalled (MSDN clusnode-evict)
         yield SetLeaving(self.node, leaving=False)
         yield SetNode(self.node, NodeStatus.JOINING)
-        yield Sleep("service_start", self.node)
+        yield from self.await_startup()
         yield SetWaiting(self.node)
         # One that returns before the others have removed it joins only after they have.
         cluster = yield from wait_for(MayStart(self.node))
@@ -105,6 +106,9 @@ class StartService(NodeOperation):
         cluster = yield from look()
         if self.node in cluster.members():
             yield from self.take_up_groups()
+
+    def await_startup(self) -> Op[None]:
+        yield Sleep("service_start", self.node)
 
     def take_up_groups(self) -> Op[None]:
         """Start the groups of a node that has just become a member, in whatever way, and let others fail back to it."""
@@ -169,6 +173,16 @@ class StartService(NodeOperation):
         else:
             yield from log_event(SOURCE, WITNESS_NOT_ACCESSIBLE, WITNESS_NOT_ACCESSIBLE_TEXT.format(self.node))
         yield StopService(self.node, known=True)
+
+
+class StartServiceLate(StartService):
+    """A start that takes `delay` microseconds longer, so that other nodes come first."""
+
+    delay: int
+
+    def await_startup(self) -> Op[None]:
+        yield Sleep("service_start", self.node)
+        yield Lapse(self.delay)
 
 
 class RestartService(StartService):

@@ -3,12 +3,14 @@
 Numbers:  the timers `quarantine_period` and `quarantine_duration`, the count `quarantine_threshold`.
 Assumed:  a departure counts when the members remove the node. If no member is left, a quarantined node can form a
           cluster with others, which ends its quarantine. Each departure counts for an hour, cleared or not.
+          If more nodes are due at once than may be quarantined, it can be any of them.
 """
 
 from collections.abc import Sequence
 
 from failsim.checkpoint.effects import Op
 from failsim.cluster.effects import (
+    BreakTie,
     CountDeparture,
     ForgetDeparture,
     LogOn,
@@ -54,19 +56,32 @@ def count_departures(lost: Sequence[str]) -> Op[None]:
     cluster = yield from look()
     if not cluster.plan.since(SINCE):
         return
+    due: list[str] = []
     for node in lost:
         cluster = yield CountDeparture(node)
         seen = cluster.nodes[node]
         yield Spawn(LetDepartureLapse(None, node, seen.departed))
-        enough = len(seen.departures) >= cluster.plan.timing.counts["quarantine_threshold"]
-        if enough and not seen.quarantine and can_quarantine_more(cluster):
-            yield SetQuarantine(node, seen.departed)
-            yield Spawn(EndQuarantine(None, node, seen.departed))
-            for member in cluster.view.members:
-                text = f"Cluster node '{node}' has been quarantined."
-                yield LogOn(member, QUARANTINED, text)
+        if len(seen.departures) >= cluster.plan.timing.counts["quarantine_threshold"] and not seen.quarantine:
+            due.append(node)
+
+    room = count_free_places(cluster)
+    has_choice = len(due) > room
+    for _ in range(min(room, len(due))):
+        node = (yield BreakTie("quarantined", tuple(due))) if has_choice else due[0]
+        due.remove(node)
+        yield from begin_quarantine(node)
 
 
-def can_quarantine_more(cluster: ClusterState) -> bool:
+def begin_quarantine(node: str) -> Op[None]:
+    cluster = yield from look()
+    departure = cluster.nodes[node].departed
+    yield SetQuarantine(node, departure)
+    yield Spawn(EndQuarantine(None, node, departure))
+    for member in cluster.view.members:
+        yield LogOn(member, QUARANTINED, f"Cluster node '{node}' has been quarantined.")
+
+
+def count_free_places(cluster: ClusterState) -> int:
+    """Return how many more nodes may be quarantined."""
     nodes = cluster.belonging()
-    return sum(bool(cluster.nodes[node].quarantine) for node in nodes) < max(1, len(nodes) // SHARE)
+    return max(1, len(nodes) // SHARE) - sum(bool(cluster.nodes[node].quarantine) for node in nodes)

@@ -29,9 +29,12 @@ ChoiceSource = Callable[[str, int, int], int]
 QUORUM_SUBJECTS = ("no-vote", "witness-holder", "next-holder", "order/HearNode/")
 """The choices that can decide who has quorum: the tie-breaker, the witness's holder, and who notices a loss first."""
 
+OWNER_SUBJECTS = ("owner/", "starts-last/")
+"""The choices that decide where a role goes if no command names a node."""
+
 ASSUMED_SUBJECTS = (
     "start-fails/", "lease-renewed/", "new-lease/", "health-default/", "timeout-varies/",
-    "brings-along/", "owner/", "placed-first", "pruning", "manual-start/",
+    "brings-along/", *OWNER_SUBJECTS, "placed-first", "pruning", "manual-start/", "quarantined",
 )  # fmt: skip
 """The choices between behaviors that the documentation leaves open."""
 

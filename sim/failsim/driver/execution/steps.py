@@ -39,11 +39,12 @@ from failsim.driver.execution.completion import FinishStep, StepEffect, StepOper
 from failsim.driver.execution.name_resolution import list_targets
 from failsim.driver.execution.registry_commands import run_registry_command
 from failsim.driver.execution.results import IssuedCommand, choose_command_node
-from failsim.driver.execution.scripting.scripts import COMMAND_GAP, BeginScript, RunScript
+from failsim.driver.execution.scripting.scripts import BeginScript, RunScript
 from failsim.driver.execution.scripting.temporary_changes import track_step_end
 from failsim.driver.execution.step_checks import check_expectations, check_failure
 from failsim.driver.handlers import faults
 from failsim.driver.handlers.overlapping_faults import note_fault, release_fault
+from failsim.driver.handlers.scripting.varied_times import COMMAND_GAP
 from failsim.history import events
 from failsim.history.account import UNKNOWN_NAME, Entry, Location, Status
 from failsim.history.notes import make_assumption

@@ -23,6 +23,7 @@ from failsim.checkpoint.obligations import FINE_POINTS
 from failsim.checkpoint.policy import Policy
 from failsim.commands.arguments import CommandError
 from failsim.commands.requests import RegistryRequest
+from failsim.driver.core.choices import OWNER_SUBJECTS
 from failsim.explore.repair.counterfactual import ChangeResult, LossCase, RepeatableRun, ScenarioChange
 from failsim.explore.repair.reordering import suggest_simplest_fix
 from failsim.explore.repair.scenario_candidates import (
@@ -64,6 +65,7 @@ AT_MOST = 150
 """The limit on runs in the search for a change that can only be described, not typed."""
 
 AFTER_ACCIDENT = "after a node fails, check the latest changes on the new owner node, and repeat any that are missing"
+ON_CURRENT_OWNER = "make the change on the node that owns the role at that time, which Get-ClusterGroup shows"
 
 
 _Lines = tuple[str | Do, ...]
@@ -144,7 +146,7 @@ class Adviser:
             return replace(verdict.rules.advice(write.id), fix="no fix was tested, because the test expects this fate")
         if write.cause is Cause.FORCED_QUORUM:  # no other command would have reached that node
             return verdict.rules.advice(write.id)
-        if any(value and name.startswith("late_move") for name, value in self._taken.items()):
+        if self._has_taken("late_move"):
             # An edit on the owner node of this timing would be lost in the usual one.
             return Advice(fix="wait until the role is online on its destination node, and make the change there")
 
@@ -163,13 +165,19 @@ class Adviser:
         simplest = self._find_simplest(verdict, index) if has_simplest else ""
         if simplest and self._is_brief:
             return Advice(fix=simplest, tried=True)
-        if is_script:
+        if is_script and write.cause is Cause.WRONG_NODE and self._has_taken(*OWNER_SUBJECTS):
+            advice = Advice(fix=ON_CURRENT_OWNER)  # a command for this run's owner would miss the usual one
+        elif is_script:
             advice = self._advise_script_line(verdict, write)
         elif write.fate in LOSS_FATES:
             advice = self._advise_loss(verdict, write)
         else:
             advice = self._advise_unprotected(verdict, write)
         return replace(advice, fix=simplest or advice.fix)
+
+    def _has_taken(self, *subjects: str) -> bool:
+        """Whether the run departs from the default in one of these choices."""
+        return any(value and name.startswith(subjects) for name, value in self._taken.items())
 
     def _advise_loss(self, verdict: Verdict, write: WriteVerdict) -> Advice:
         """Return the commands for a lost write, after finding those for all that its step loses."""

@@ -22,6 +22,7 @@ FIXED_LINES = {
     "no-vote/stop": "another node would lose its quorum vote, which decides whether a node may be stopped",
     "placed-first": "anti-affined roles of equal priority are placed in a different order",
     "pruning": "of the nodes that cannot reach each other, a different one is removed",
+    "quarantined": "of the nodes that leave together, a different one is quarantined",
     "late_move": "a drain or failback begins after its command has returned",
     "late_command": "a command to the cluster is late",
 }
@@ -35,6 +36,7 @@ _RESOURCE_LINES = {
     "outlasts_wait": "{} then stays pending until the script stops waiting",
     "start-fails": "the start of {} fails at once on its hung instance",
     "manual-start": "{} needs a manual start after 30 minutes without its volume, as it can on Server 2025",
+    "starts-last": "Start-Cluster starts {} last",
     "lease-renewed": "{} keeps renewing its lease while it hangs",
     "new-lease": "the new LeaseTimeout of {} applies without a restart",
     "health-default": "the default HealthCheckTimeout of {} is 60000",

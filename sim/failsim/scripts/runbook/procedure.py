@@ -64,7 +64,7 @@ from failsim.scripts.runbook.removals import list_removal_warnings
 from failsim.scripts.runbook.result import Correction, ProcedureResult, list_check_warnings
 from failsim.scripts.runbook.rule import Decision, collect_notes, list_checks
 from failsim.scripts.runbook.search import CaseSearch, CheckCase, RunSettings, report_work
-from failsim.scripts.runbook.timings import describe_timings, has_open_timing, search_timings
+from failsim.scripts.runbook.timings import describe_timings, has_open_owner, has_open_timing, search_timings
 from failsim.scripts.runbook.undo import check_undo_modes, has_other_modes
 from failsim.scripts.secret_inputs import SecretMasker, get_shell
 from failsim.syntax.note_wording import Weight
@@ -273,7 +273,10 @@ class Procedure:
         )
 
     def correct(self, text: str, trials: int | None = None) -> Correction | None:
-        """Search for a fix; None if that takes more than `trials`. With that limit, it is tried in one timing."""
+        """Search for a fix; None if that takes more than `trials`.
+
+        With that limit, it is tried in one timing, unless the cluster chooses an owner.
+        """
         from failsim.scripts.pasted.records import remove_times  # noqa: PLC0415 - a script that passes needs no fix
 
         commands = text if is_script(self.file) else remove_times(text)  # a moved command cannot keep its time
@@ -293,7 +296,9 @@ class Procedure:
 
         try:
             correction = fix.search_fix(text, original, self.single_run, trials, self._searches)
-            if correction is None or trials is not None or not correction.keeps_everything:
+            if correction is None or not correction.keeps_everything:
+                return correction
+            if trials is not None and not (correction.summary and has_open_owner(self.decide_once(correction.text))):
                 return correction
 
             if correction.summary:  # the fix has only been tried in one timing so far

@@ -10,6 +10,7 @@ from collections.abc import Callable, Iterator
 from failsim.cluster.profile import Span, Window
 from failsim.declarations.durations import START, STOP
 from failsim.driver.core.budget import DEFAULT_BUDGET, Budget, use_budget
+from failsim.driver.core.choices import OWNER_SUBJECTS
 from failsim.driver.handlers.scripting.varied_times import DELAY, POLL_PHASE, WAIT_LIMIT, get_slow_time
 from failsim.explore.check_result import Check
 from failsim.explore.runs.rerun import RunResult
@@ -80,6 +81,11 @@ def _list_counted(decision: Decision) -> set[object]:
 
 def _has_stated_variation(scenario: Scenario) -> bool:
     return bool(scenario.may) or any(isinstance(script.pace, Window) for script in scenario.scripts)
+
+
+def has_open_owner(decision: Decision) -> bool:
+    """Whether a role could have gone to another node in some case."""
+    return any(name.startswith(OWNER_SUBJECTS) for case in decision.cases for name in case.run.options)
 
 
 def has_open_timing(decision: Decision) -> bool:

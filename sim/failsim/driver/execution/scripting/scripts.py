@@ -39,6 +39,7 @@ from failsim.driver.handlers.scripting.state_questions import (
     ask_whether_role_has_moved,
 )
 from failsim.driver.handlers.scripting.varied_times import (
+    COMMAND_GAP,
     allow_for_delay,
     take_command_delay,
     track_open_timing,
@@ -54,9 +55,6 @@ from failsim.scenario.model import Do, Script
 from failsim.scenario.script_protocol import Answer, ShellRequest
 from failsim.sql_server.example_keys import is_missing_from_example
 from failsim.sql_server.instance import PRODUCT_KEY
-
-COMMAND_GAP = 10_000
-"""Microseconds. It keeps time advancing in a loop that polls without sleeping."""
 
 
 class BeginScript(StepEffect):

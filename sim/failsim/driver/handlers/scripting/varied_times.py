@@ -59,6 +59,8 @@ from failsim.registry import physical
 from failsim.registry.names import overlap
 from failsim.scenario.script_protocol import Execute, Pause, Query, ScriptEnd, ShellRequest, TimeQuery
 
+COMMAND_GAP = 10_000
+"""The microseconds between two commands. They keep time advancing in a loop that polls without sleeping."""
 DELAY = Window(0, MINUTE)
 """The range of a delay before a command."""
 SLOW_SERVICE = 20 * SECOND
