@@ -82,6 +82,18 @@ def test_an_instance_starts_only_where_it_is_installed(node, host):
     assert ("not installed on DR1" in outage.reason) is (node == "DR1")
 
 
+def test_a_limit_on_another_resource_does_not_uninstall_the_instance():
+    role = "SQL Server (MSSQLSERVER)"
+    scenario = build([FCI])
+    scenario["cluster"]["roles"] = {role: {"resources": {"Backup": {"possible_owners": ["DB1"]}}}}
+    scenario["steps"] = [
+        "Set-ClusterOwnerNode -Resource Backup -Owners DB1,DB2",
+        f"Move-ClusterGroup '{role}' -Node DB2",
+    ]
+    engine = run_once(scenario).resources["SQL Server"]
+    assert (engine["state"], engine["node"]) == ("Online", "DB2")
+
+
 @pytest.mark.parametrize("key", ["MSSQLServer", "Setup"])
 def test_an_edit_of_an_absent_instance_is_never_kept(key, capsys):
     edit = rf'reg add "\\{{}}\{ROOT}\{key}" /v Extra /d 3 /f'

@@ -9,9 +9,9 @@ from failsim.sql_server.instance import INSTANCE_NAMES, SERVICES_KEY, SqlInstanc
 def list_installed(plan: ClusterPlan, registry: KeyTree, node: str) -> tuple[SqlInstance, ...]:
     """Return the instances that exist on a node. `registry`: that node's HKEY_LOCAL_MACHINE.
 
-    A failover cluster instance exists where it can run. A node that is no possible owner has it only if its registry
-    lists that name, and no standalone instance explains the entry. A standalone instance exists on its replicas, unless
-    the registry lists only others.
+    A failover cluster instance exists where its engine can run, whatever else its role has. Another node has it only if
+    its registry lists that name, and no standalone instance explains the entry. A standalone instance exists on its
+    replicas, unless the registry lists only others.
     """
     instances = find_instances(plan, registry)
     listed = registry.at(INSTANCE_NAMES) or EMPTY
@@ -21,7 +21,8 @@ def list_installed(plan: ClusterPlan, registry: KeyTree, node: str) -> tuple[Sql
         is_listed = listed.value(sql.name) is not None
         if sql.availability_group:
             return sql in standalone and (is_listed or not listed.values)
-        if node == plan.first_owner(sql.group) or plan.get_limits(sql.group).can_run_on(node):
+        excluding = plan.get_limits(sql.group).list_excluding(node, owner=node, resource=sql.resource)
+        if node == plan.first_owner(sql.group) or not excluding:
             return True
         return is_listed and all(each.service.upper() != sql.service.upper() for each in standalone)
 
