@@ -54,8 +54,7 @@ def test_every_report_has_the_same_headline():
         assert lines[-1].startswith(f"FAIL: {HEADLINE}")
     call("report suite")
     assert f'message="{HEADLINE}"' in Path("failsim-reports/junit.xml").read_text("utf-8")
-    # The page tells of the crash in its next sentence.
-    assert "<h2>FAIL: Shop is on N2, but should be on N1.</h2>" in Path("failsim-reports/a.html").read_text("utf-8")
+    assert f"<h2>FAIL: {HEADLINE}.</h2>" in Path("failsim-reports/a.html").read_text("utf-8")
 
 
 @pytest.mark.long
