@@ -1797,10 +1797,10 @@ chapters:
           - tests/cluster/test_stop_cluster.py::test_no_node_loses_its_vote_or_misses_a_change
         set: 'scenario: steps'
       - id: start-cluster-order
-        statement: 'Start-Cluster starts the nodes in listed order. A check lets any one node start last, so that the others can take its roles.'
+        statement: 'Start-Cluster starts the nodes in listed order. A check lets any nodes with quorum come first, and take the roles of the others.'
         source: ['our default']
         strength: assumed
-        code: [failsim.driver.execution.start_order.starts_last]
+        code: [failsim.driver.execution.start_order.starts_late]
         pins:
           - tests/cluster/test_stop_cluster.py::test_any_node_can_start_last_and_lose_its_role
         set: 'scenario: choices'

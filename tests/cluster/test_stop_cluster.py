@@ -98,8 +98,8 @@ def test_any_node_can_start_last_and_lose_its_role(names):
     assert failsim.check(cluster.expect(roles={"Web": {"max_failovers": 0}}).load(), details=False).passed is False
 
 
-@pytest.mark.parametrize("late", ["A", "AB"])
-def test_only_one_node_starts_last(late):
-    choices = {f"starts-last/{node}/1": 1 for node in late}
+@pytest.mark.parametrize(("late", "order"), [("A", "BCDA"), ("AB", "CDAB"), ("AC", "BDAC"), ("ABC", "CDAB")])
+def test_the_nodes_that_are_not_late_form_the_cluster(late, order):
+    choices = {f"starts-late/{node}/1": 1 for node in late}
     result = spread("ABCD", quorum=CLOUD).steps(STOP, START).having(choices=choices).run()
-    assert [each.node for each in select(result, events.NodeState, state="Up")] == list("BCDA")
+    assert [each.node for each in select(result, events.NodeState, state="Up")] == list(order)

@@ -1,5 +1,7 @@
 """If the cluster chooses a role's owner, every choice is checked, and no fix names the node of only one."""
 
+import re
+
 import pytest
 from click.testing import CliRunner
 
@@ -16,12 +18,11 @@ EDIT = r"Set-ItemProperty HKLM:\SOFTWARE\App Port 8080"
 RESTART = "Stop-Cluster -Force  # failsim: ignore[quorum-lost] planned", "Start-Cluster", "Start-Sleep 120"
 
 
-def check(folder, *lines):
-    (folder / "cluster.yaml").write_text(CLUSTER, encoding="utf-8")
-    (folder / "change.ps1").write_text("\n".join(lines), encoding="utf-8")
-    result = CliRunner().invoke(
-        main, ["runbook", str(folder / "change.ps1"), "--cluster", str(folder / "cluster.yaml")]
-    )
+def check(folder, *lines, name="change.ps1", nodes="NODE1, NODE2, NODE3"):
+    script, cluster = folder / name, folder / "cluster.yaml"
+    cluster.write_text(CLUSTER.replace("NODE1, NODE2, NODE3", nodes), encoding="utf-8")
+    script.write_text("\n".join(lines), encoding="utf-8")
+    result = CliRunner().invoke(main, ["runbook", str(script), "--cluster", str(cluster), "--on", "NODE1"])
     return result.exit_code, " ".join(result.output.split())
 
 
@@ -30,11 +31,15 @@ def check(folder, *lines):
     [(*RESTART, EDIT), ("Move-ClusterGroup Role", EDIT), ("Move-ClusterGroup Role", f"icm NODE2 {{ {EDIT} }}")],
     ids=["start", "move", "move to the first choice"],
 )
-def test_the_edit_is_lost_and_the_fix_names_no_node(tmp_path, lines):
-    code, output = check(tmp_path, *lines)
+@pytest.mark.parametrize(
+    "given", [{}, {"name": "pasted.txt"}, {"nodes": "NODE2, NODE3, NODE1"}], ids=["script", "pasted", "owner last"]
+)
+def test_the_edit_is_lost_and_the_fix_names_no_node(tmp_path, lines, given):
+    code, output = check(tmp_path, *lines, **given)
     assert code == 1
     assert "stranded (wrong-node)" in output
-    assert "on the node that owns the role" in output
+    (fix,) = re.findall(r"(?:Fix:|No safe fix)(.*?)Outage:", output)
+    assert "NODE" not in fix
 
 
 def test_an_edit_before_the_restart_is_kept(tmp_path):

@@ -93,7 +93,7 @@ from failsim.driver.execution.scripting.initial_state import (
     note_needless_start,
 )
 from failsim.driver.execution.scripting.temporary_changes import track_command
-from failsim.driver.execution.start_order import start_last, starts_last
+from failsim.driver.execution.start_order import start_late, starts_late
 from failsim.driver.execution.unknown_keys import record_uncertainty
 from failsim.driver.execution.unlisted_entries import add_assumed_key, check_checkpoint_key
 from failsim.driver.handlers import global_updates, processes, replicas
@@ -700,8 +700,8 @@ def _start_cluster_service(world: World, name: str, request: OnNode, shell: Shel
     if refuse_start(world, name, (), at_boot=False):
         return ClusterResponse(Win32.SERVICE_DISABLED)
     world.change_node(name, mode=request.mode)
-    if request.starts_all and not request.awaits_all and starts_last(world, name):
-        start_last(world, name)
+    if request.starts_all and not request.awaits_all and starts_late(world, name):
+        start_late(world, name)
     else:
         start_service(world, name, ())
     if request.is_direct:

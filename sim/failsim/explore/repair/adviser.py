@@ -146,7 +146,7 @@ class Adviser:
             return replace(verdict.rules.advice(write.id), fix="no fix was tested, because the test expects this fate")
         if write.cause is Cause.FORCED_QUORUM:  # no other command would have reached that node
             return verdict.rules.advice(write.id)
-        if self._has_taken("late_move"):
+        if any(value and name.startswith("late_move") for name, value in self._taken.items()):
             # An edit on the owner node of this timing would be lost in the usual one.
             return Advice(fix="wait until the role is online on its destination node, and make the change there")
 
@@ -165,8 +165,8 @@ class Adviser:
         simplest = self._find_simplest(verdict, index) if has_simplest else ""
         if simplest and self._is_brief:
             return Advice(fix=simplest, tried=True)
-        if is_script and write.cause is Cause.WRONG_NODE and self._has_taken(*OWNER_SUBJECTS):
-            advice = Advice(fix=ON_CURRENT_OWNER)  # a command for this run's owner would miss the usual one
+        if is_script and write.cause is Cause.WRONG_NODE and self._has_open_owner():
+            advice = Advice(fix=ON_CURRENT_OWNER)  # a command for this run's owner would miss another
         elif is_script:
             advice = self._advise_script_line(verdict, write)
         elif write.fate in LOSS_FATES:
@@ -175,9 +175,9 @@ class Adviser:
             advice = self._advise_unprotected(verdict, write)
         return replace(advice, fix=simplest or advice.fix)
 
-    def _has_taken(self, *subjects: str) -> bool:
-        """Whether the run departs from the default in one of these choices."""
-        return any(value and name.startswith(subjects) for name, value in self._taken.items())
+    def _has_open_owner(self) -> bool:
+        """Whether a role could have gone to another node in this run or the default one."""
+        return any(name.startswith(OWNER_SUBJECTS) for name in (*self._taken, *self._job.rerun().options))
 
     def _advise_loss(self, verdict: Verdict, write: WriteVerdict) -> Advice:
         """Return the commands for a lost write, after finding those for all that its step loses."""

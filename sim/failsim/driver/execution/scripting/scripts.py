@@ -12,7 +12,7 @@ from failsim.checkpoint.effects import Op
 from failsim.cluster.components.calls import Thawed
 from failsim.cluster.conditions import NodeRestarted, Stopped
 from failsim.cluster.effects import HandOver, Lapse
-from failsim.commands.requests import Command, Nothing, QueryKey, RegistryRequest, SetParameters
+from failsim.commands.requests import Command, Nothing, OnNode, QueryKey, RegistryRequest, SetParameters
 from failsim.driver.core.pending_effects import RunningOperation
 from failsim.driver.core.scripting import tracing
 from failsim.driver.core.scripting.running_script import RunningScript
@@ -450,6 +450,9 @@ def _enter(world: World, running: RunningOperation, effect: EnterCommand) -> Iss
 def _rest(world: World, running: RunningOperation, effect: AwaitPace) -> object:
     script = world.scripts[effect.index]
     act = _get_script(world, effect.index)
+    match script.ask:
+        case protocol.Execute(command=Command(request=OnNode(starts_all=True, awaits_all=False))):
+            return None  # the same cmdlet goes on to the next node
     if act.shell == "commands" and (lines := _find_compound_line(act.text, script.machine.reached)):
         # Nobody types between the commands of one line, and a pause there could hide a race. `_delay` adds it later.
         script.unpaced_lines = lines

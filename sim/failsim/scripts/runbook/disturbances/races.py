@@ -17,6 +17,7 @@ from collections.abc import Iterator, Mapping
 from itertools import groupby
 
 from failsim.checkpoint.policy import Policy
+from failsim.driver.core.choices import OWNER_SUBJECTS
 from failsim.explore.runs.rerun import RunResult, run_scenario
 from failsim.history import events
 from failsim.history.timeline import STARTING, Transition
@@ -121,7 +122,7 @@ def _select_delays(scenario: Scenario, choices: list[str]) -> Iterator[str]:
 
     # With the routine, a delayed edit gives a failing role the time to move without its checkpoint.
     edits = ("pace/" for script in scenario.scripts if find_inserted_lines(script.text))
-    prefixes = "late_", "owner/", *edits, *scenario.cluster.timing.spans
+    prefixes = "late_", *OWNER_SUBJECTS, *edits, *scenario.cluster.timing.spans
     yield from (name for name in choices if name.startswith(prefixes))
     for _, (first, *rest) in groupby((name for name in choices if name.startswith("slow_")), get_transition):
         yield from (first, *rest[-1:])
