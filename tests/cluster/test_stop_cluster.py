@@ -103,3 +103,11 @@ def test_the_nodes_that_are_not_late_form_the_cluster(late, order):
     choices = {f"starts-late/{node}/1": 1 for node in late}
     result = spread("ABCD", quorum=CLOUD).steps(STOP, START).having(choices=choices).run()
     assert [each.node for each in select(result, events.NodeState, state="Up")] == list(order)
+
+
+@pytest.mark.slow
+@pytest.mark.parametrize("names", ["ABC", "CAB"])
+def test_a_node_without_a_vote_can_come_first_and_take_a_role(names):
+    cluster = nodes(*names, release=2022, quorum=CLOUD | {"without_vote": ["C"]}).resource("Web", "Site")
+    scenario = cluster.role("Web", owner="A").steps(STOP, START).expect(roles={"Web": {"owner": ["A", "B"]}})
+    assert failsim.check(scenario.load(), details=False).passed is False

@@ -44,3 +44,17 @@ def test_the_edit_is_lost_and_the_fix_names_no_node(tmp_path, lines, given):
 
 def test_an_edit_before_the_restart_is_kept(tmp_path):
     assert check(tmp_path, EDIT, "Start-Sleep 10", *RESTART)[0] == 0
+
+
+def test_the_fix_for_an_offline_edit_names_no_node(tmp_path):
+    lines = "Stop-ClusterResource App", f"icm NODE3 {{ {EDIT} }}", "Start-ClusterResource App"
+    assert "on the owner node that Get-ClusterGroup then shows" in check(tmp_path, *RESTART, *lines)[1]
+
+
+@pytest.mark.slow
+def test_a_script_that_asks_for_the_owner_gets_each_answer(tmp_path):
+    ask = "$owner = (Get-ClusterGroup Role).OwnerNode.Name"
+    edit = r"foreach ($node in $owner, 'NODE2', 'NODE3') { icm $node { reg add HKLM\SOFTWARE\Other /v Port /d 1 /f } }"
+    code, output = check(tmp_path, *RESTART, ask, edit)
+    assert code == 1
+    assert "if Start-Cluster starts NODE1 after the others" in output

@@ -29,7 +29,7 @@ ChoiceSource = Callable[[str, int, int], int]
 QUORUM_SUBJECTS = ("no-vote", "witness-holder", "next-holder", "order/HearNode/")
 """The choices that can decide who has quorum: the tie-breaker, the witness's holder, and who notices a loss first."""
 
-OWNER_SUBJECTS = ("owner/", "starts-late/")
+OWNER_SUBJECTS = ("owner/", "starts-early/", "starts-late/")
 """The choices that decide where a role goes if no command names a node."""
 
 ASSUMED_SUBJECTS = (

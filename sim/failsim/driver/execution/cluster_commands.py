@@ -93,7 +93,7 @@ from failsim.driver.execution.scripting.initial_state import (
     note_needless_start,
 )
 from failsim.driver.execution.scripting.temporary_changes import track_command
-from failsim.driver.execution.start_order import start_late, starts_late
+from failsim.driver.execution.start_order import choose_early_nodes, start_late, starts_late
 from failsim.driver.execution.unknown_keys import record_uncertainty
 from failsim.driver.execution.unlisted_entries import add_assumed_key, check_checkpoint_key
 from failsim.driver.handlers import global_updates, processes, replicas
@@ -699,6 +699,8 @@ def _start_cluster_service(world: World, name: str, request: OnNode, shell: Shel
         return ClusterResponse(Win32.SERVICE_ALREADY_RUNNING)
     if refuse_start(world, name, (), at_boot=False):
         return ClusterResponse(Win32.SERVICE_DISABLED)
+    for early in choose_early_nodes(world, name) if request.starts_all else ():
+        _start_cluster_service(world, early, replace(request, starts_all=False), shell)
     world.change_node(name, mode=request.mode)
     if request.starts_all and not request.awaits_all and starts_late(world, name):
         start_late(world, name)

@@ -14,6 +14,7 @@ Tried:     in this run, and in some other schedules if the scenario has any. The
 """
 
 from collections.abc import Iterator
+from functools import cached_property
 from operator import attrgetter
 from typing import NamedTuple
 
@@ -46,7 +47,7 @@ from failsim.history import events
 from failsim.history.account import WRONG_KEY
 from failsim.history.fates import LOSSES, Cause, Fate
 from failsim.history.notes import MAX_LISTED
-from failsim.judge.fixes.advice import LOSS_FATES, USE_CLUSTER_COMMAND, Advice, FixRules
+from failsim.judge.fixes.advice import FIXABLE_CAUSES, LOSS_FATES, USE_CLUSTER_COMMAND, Advice, FixRules
 from failsim.judge.fixes.suggested_cluster_commands import CommandWriter
 from failsim.judge.fixes.suggested_writes import select_top_level_writes
 from failsim.judge.verdict import Verdict
@@ -65,7 +66,7 @@ AT_MOST = 150
 """The limit on runs in the search for a change that can only be described, not typed."""
 
 AFTER_ACCIDENT = "after a node fails, check the latest changes on the new owner node, and repeat any that are missing"
-ON_CURRENT_OWNER = "make the change on the node that owns the role at that time, which Get-ClusterGroup shows"
+ON_CURRENT_OWNER = "make the change while the role is online, on the owner node that Get-ClusterGroup then shows"
 
 
 _Lines = tuple[str | Do, ...]
@@ -165,7 +166,7 @@ class Adviser:
         simplest = self._find_simplest(verdict, index) if has_simplest else ""
         if simplest and self._is_brief:
             return Advice(fix=simplest, tried=True)
-        if is_script and write.cause is Cause.WRONG_NODE and self._has_open_owner():
+        if is_script and write.cause in FIXABLE_CAUSES and self._has_open_owner:
             advice = Advice(fix=ON_CURRENT_OWNER)  # a command for this run's owner would miss another
         elif is_script:
             advice = self._advise_script_line(verdict, write)
@@ -175,6 +176,7 @@ class Adviser:
             advice = self._advise_unprotected(verdict, write)
         return replace(advice, fix=simplest or advice.fix)
 
+    @cached_property
     def _has_open_owner(self) -> bool:
         """Whether a role could have gone to another node in this run or the default one."""
         return any(name.startswith(OWNER_SUBJECTS) for name in (*self._taken, *self._job.rerun().options))

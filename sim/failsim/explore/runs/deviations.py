@@ -36,6 +36,7 @@ _RESOURCE_LINES = {
     "outlasts_wait": "{} then stays pending until the script stops waiting",
     "start-fails": "the start of {} fails at once on its hung instance",
     "manual-start": "{} needs a manual start after 30 minutes without its volume, as it can on Server 2025",
+    "starts-early": "Start-Cluster starts {} before the others",
     "starts-late": "Start-Cluster starts {} after the others",
     "lease-renewed": "{} keeps renewing its lease while it hangs",
     "new-lease": "the new LeaseTimeout of {} applies without a restart",

@@ -139,4 +139,6 @@ def _run_with(
         is_late = any(each.startswith("late_command") and each in offered for each in pinned)
         return pinned.get(name, high if is_late and name.startswith("pace/") else low)
 
-    return run_scenario(scenario, policy=policy, source=choose, traced=True), offered
+    run = run_scenario(scenario, policy=policy, source=choose, traced=True)
+    owners = {name: range(1, count) for name, count in run.options.items() if name.startswith(OWNER_SUBJECTS)}
+    return run, offered | owners  # `choose` is offered only the options that a seed may draw
