@@ -180,7 +180,8 @@ def test_a_stop_counts_for_an_earlier_restart_only_if_it_reaches_the_node(lasts,
 @pytest.mark.long
 @pytest.mark.slow
 def test_a_check_loses_quorum_after_an_optional_fault():
-    scenario = build("Stop-ClusterNode N1", "Start-ClusterNode N1", quorum={"model": "NodeMajority"})
+    stated = {"quorum": {"model": "NodeMajority"}, "timing": {"node_boot": "1min"}}
+    scenario = build("Stop-ClusterNode N1", "Start-ClusterNode N1", **stated)
     del scenario["until"]  # the role must have time to return
     may, expect = [{"fault": "crash", "node": "N3", "for": "2min"}], {"roles": {"Web": {"max_downtime": "1h"}}}
     assert failsim.check(scenario | {"may": may, "expect": expect}).passed

@@ -88,7 +88,7 @@ def flat(tree: KeyTree) -> dict[str, object]:
 
 BROKEN = {
     "restores change nothing": "WineRegistry.restore_key = lambda self, key, tree: None",
-    "restores are noticed": "Agent.restore_key.__kwdefaults__['quiet'] = False; WineRegistry._unwatched = nullcontext",
+    "restores are noticed": "Agent._ask = loud(Agent._ask); WineRegistry._unwatched = nullcontext",
     "a restore does not ask who holds a key open": "WineRegistry.open_handles = lambda self: ()",
     "no change is noticed": "WineRegistry.take_signals = lambda self: ()",
     "writes are made nowhere": "WineRegistry.set_value = lambda self, key, name, value: None",
@@ -121,6 +121,11 @@ from contextlib import nullcontext
 from failsim.live.wine import Agent
 from failsim.live.wine_registry import WineRegistry, BuiltinNames
 from failsim.live.registry_service import RegistryService
+def loud(ask):
+    def asking(self, verb, *words):
+        return ask(self, verb, *((words[0], 0, *words[2:]) if verb == "replace" else words))
+    return asking
+
 def keep(begin):
     def kept(self, setup):
         set_value = WineRegistry.set_value
