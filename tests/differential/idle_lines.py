@@ -142,15 +142,19 @@ def list_violations(kind: str, seed: int) -> list[str]:
 
 
 def is_alike(expected: Answer | str, found: Answer | str, *, is_pasted: bool) -> bool:
-    """Only a script can look up the owner node, so it can get that fix where a plain list gets another."""
-    if (
-        is_pasted
-        and isinstance(expected, Answer)
-        and isinstance(found, Answer)
-        and "copy the edit" in found.recommended
-    ):
-        return bool(expected.recommended) and expected == found._replace(recommended=expected.recommended)
-    return expected == found
+    """In pasted text, the added line can reveal the shell, and so change how the same advice is written.
+
+    Only a script can look up the owner node, so it can get that fix where a plain list gets another.
+    """
+    if not is_pasted or isinstance(expected, str) or isinstance(found, str):
+        return expected == found
+    if expected.recommended and "copy the edit" in found.recommended:
+        found = found._replace(recommended=expected.recommended)
+    return without_shell(expected) == without_shell(found)
+
+
+def without_shell(given: Answer) -> Answer:
+    return given._replace(advice=[re.sub(r"^powershell -Command |[\"']", "", line) for line in given.advice])
 
 
 def check_seed(seed: int) -> None:

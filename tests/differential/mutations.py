@@ -82,7 +82,7 @@ MUTATIONS: dict[str, Any] = {
         Emitter,
         "value",
         lambda _, node: isinstance(node, ast.Subexpression | ast.ArrayExpression),
-        lambda part, node: part.emit(node.at, ops.PushOp(None)),
+        lambda part, node: part.emit(node, ops.PushOp(None)),
     ),
     "function: not run": _replaced(functions, "process_input", lambda stage, _: _is_function(stage)),
     "script-block: not run": _replaced(

@@ -182,6 +182,9 @@ def click_at_random(page, rng):
         clicks,
     )
     settle(page)
+    for button in page.locator('[data-do="resume"][aria-disabled="false"]').all():  # a download is never paused
+        button.dispatch_event("click")
+        settle(page)
 
 
 @pytest.mark.long
@@ -193,7 +196,9 @@ def test_random_clicks_show_the_values_of_failsim_run(playground, tmp_path):
         with page.expect_download() as download:
             page.dispatch_event("#download", "click")
         download.value.save_as(tmp_path / "game.yaml")
-        result = json.loads(CliRunner().invoke(main, ["run", str(tmp_path / "game.yaml"), "--json"]).stdout)
+        result = json.loads(
+            CliRunner().invoke(main, ["run", str(tmp_path / "game.yaml"), "--no-check", "--json"]).stdout
+        )
         expected = {node: str(keys[rf"HKLM\{KEY}"]["Port"]) for node, keys in result["registry"].items()}
         images = [image for images in result["checkpoints"].values() for image in images.values()]
         expected["checkpoint"] = str(images[0]["values"]["Port"]) if images else None

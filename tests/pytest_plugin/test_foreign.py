@@ -66,7 +66,8 @@ def test_scenarios_run_as_tests_in_an_external_project(foreign: Foreign, workers
     failing.unlink()
     wrong.write_text(EDIT.replace("preferred_owners", "prefered_owners"), encoding="utf-8")
     status, out = foreign.pytest("scenarios", *workers)
-    assert "scenarios/wrong.yaml:10:7: unknown key 'prefered_owners'" in out
+    line = EDIT.partition("preferred_owners")[0].count("\n") + 1
+    assert f"scenarios/wrong.yaml:{line}:7: unknown key 'prefered_owners'" in out
     assert status != 0
     wrong.unlink()
     assert foreign.pytest("scenarios", "--failsim-update", *workers)[0] == 0

@@ -170,7 +170,7 @@ MISTAKES: dict[str, tuple[Break, Catcher]] = {
         laws.two_holders,
     ),
     "a challenger does not wait": (put(quorum, "Sleep", no_wait), laws.challenges_wait),
-    "the bus is not reset": (put(quorum, "reset_bus", nothing), None),
+    "the bus is not reset": (put(quorum, "ResetBus", lambda _: effects.LOOK), None),
     "a wait that is broken into is not begun anew": (
         put(quorum, "challenge", waits_once),
         laws.two_owners,

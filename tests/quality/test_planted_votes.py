@@ -11,7 +11,7 @@ from hypothesis import Phase, settings
 from msgspec.structs import replace
 
 from failsim.checkpoint.effects import Op
-from failsim.cluster import effects, membership, quorum, reservation, transitions, votes
+from failsim.cluster import effects, majority, membership, quorum, reservation, transitions, votes
 from failsim.cluster.majority import QuorumStatus
 from failsim.cluster.membership import WatchWitness
 from failsim.cluster.reservation import DiskReservation
@@ -69,6 +69,14 @@ def without_members(
     return adjust_votes(quorum, nodes, before, nodes, witness)
 
 
+def stays_even(
+    quorum: QuorumConfiguration, nodes: Any, before: VoteAssignment, members: Any, witness: bool
+) -> VoteAssignment:
+    """No member gives up its vote to break a tie."""
+    found = adjust_votes(quorum, nodes, before, members, witness)
+    return replace(found, nodes=found.nodes | (set(members) - set(quorum.without_vote)), lots=())
+
+
 def counted_twice(quorum: QuorumConfiguration, nodes: Any) -> VoteAssignment:
     """A node whose NodeWeight is 0 has a vote all the same."""
     return configured_votes(replace(quorum, without_vote=()), nodes)
@@ -92,7 +100,7 @@ MISTAKES: dict[str, tuple[Break, set[str]]] = {
         {"test_at_most_one_side_has_quorum", "share-gone"},
     ),
     "who was away decides by the votes it knew": (
-        put("newest_votes", oldest, votes, transitions, quorum, test_votes),
+        put("newest_votes", oldest, votes, transitions, majority, test_votes),
         {"test_who_was_away_counts_by_the_votes_of_today"},
     ),
     "votes of those that are gone stay": (
@@ -100,7 +108,7 @@ MISTAKES: dict[str, tuple[Break, set[str]]] = {
         {"node-by-node", "test_without_a_witness_the_last_man_stands"},
     ),
     "an even number of votes stays even": (
-        put("_is_even", lambda *_: False, votes),
+        put("adjust_votes", stays_even, votes, transitions, test_votes),
         {"the-one-vote", "test_of_two_nodes_without_a_witness_only_one_may_fail"},
     ),
     "votes adjusted below three with a witness": (
