@@ -165,13 +165,13 @@ def test_run_error_with_another_setting_keeps_the_exit_code(tmp_path: Path, monk
             raise RunError("the simulation is stuck")
         return real_run(scenario, **settings)
 
-    real_run, file = run_once, tmp_path / "recreate.yaml"
+    real_run, file = api.run, tmp_path / "recreate.yaml"
     file.write_text(build("", *RECREATE, EDIT, STOP, START).text, encoding="utf-8")
     monkeypatch.setattr(api, "run", run_or_get_stuck)
     plain, verbose = (
         CliRunner().invoke(run, [str(file), *flags], standalone_mode=False) for flags in ([], ["--verbose"])
     )
-    assert verbose.return_value == plain.return_value == 0
+    assert verbose.return_value == plain.return_value == 1
     output = " ".join(verbose.output.split())
     assert "The other value could not be simulated: the simulation is stuck." in output
     assert "engine.resumes_monitoring is true. Otherwise" in output

@@ -301,9 +301,9 @@ def test_cli_shows_the_fate_of_a_step_without_a_label(capsys: pytest.CaptureFixt
     file = tmp_path / "unlabelled.yaml"
     file.write_text(unlabelled, encoding="utf-8")
     status, out, _ = called(capsys, "check", str(file))
-    assert status == 0
+    assert status == 1
     assert "Port = 8080 is LOST (offline-edit)" in out
-    assert out.endswith("WARNING: Port = 8080 is lost, because it was set while Spooler was offline.\n")
+    assert out.endswith("FAIL: Port = 8080 is lost, because it was set while Spooler was offline.\n")
 
 
 @pytest.mark.long

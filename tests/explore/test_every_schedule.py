@@ -111,7 +111,8 @@ def test_a_script_is_disturbed_where_its_undisturbed_run_does_nothing() -> None:
 
 @pytest.mark.long
 def test_a_command_that_a_disturbance_rejects_is_tolerated() -> None:
-    scenario = failsim.runbook("change.txt", failsim.loads(QUICK), text=f"{EDIT}\nMove-ClusterGroup G -Node B")
+    cluster = failsim.loads(QUICK.replace("  nodes:", "  quorum: NodeAndDiskMajority\n  nodes:"))
+    scenario = failsim.runbook("change.txt", cluster, text=f"{EDIT}\nMove-ClusterGroup G -Node B")
     disturbed = dict(disturbed_scenarios(scenario))["B fails"]
     assert failsim.check(disturbed).passed
     strict = failsim.loads(disturbed.text.replace("survive-unless-rejected", "survive"))
