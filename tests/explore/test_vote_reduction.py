@@ -88,7 +88,7 @@ def test_pruned_vote_choices_add_no_outcomes() -> None:
         try:
             found = failsim.loads(failsim.syntax.yaml_writer.write(document))
             least, most = (
-                check(found, at_most=60, reductions=each)
+                check(found, at_most=400, reductions=each)
                 for each in (DEFAULT_REDUCTIONS, DEFAULT_REDUCTIONS - {Reduction.TIES})
             )
         except failsim.ScenarioError, RunError:

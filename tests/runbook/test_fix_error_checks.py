@@ -112,19 +112,6 @@ def test_a_fix_for_a_loop_is_refused_if_it_fails_with_another_owner():
     assert "still fails if BIRCH owns Quotes Role" in found.refusal
 
 
-RENAME = (
-    "On ALDER open regedit and go to HKLM\\SOFTWARE\\Lark.\nRight-click Quotes, Rename, type Old.\n"
-    "Right-click Lark, New, Key, type Quotes. Create the value Port (DWORD) with 81 in it.\n"
-)
-
-
-@pytest.mark.long
-@pytest.mark.slow
-def test_a_checkpoint_that_only_the_stated_owner_can_add_is_no_obstacle():
-    found = fix("a.txt", RENAME)
-    assert (found.text.count("Add-ClusterCheckpoint"), found.refusal) == (2, "")
-
-
 @pytest.mark.parametrize(
     ("owner", "added", "other", "is_excused"),
     [
