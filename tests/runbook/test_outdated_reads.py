@@ -281,7 +281,7 @@ def test_data_without_the_runs_own_edit_is_suspect_in_a_branch_that_it_selects(d
 @pytest.mark.long
 def test_an_unneeded_rollback_is_no_skipped_change_after_an_error():
     lines = READ, FAIL_ON_DRIFT, f"sp {PATH} Port 81", f"{IF_NOT_MOVED} {{ sp {PATH} Port 80; throw 'no' }}"
-    assert list_rules(check(*lines)) == []
+    assert list_rules(check(*lines)) == ["offline-edit"]  # only the rollback itself, if the role has failed back
 
 
 OTHER_GUARDS = {

@@ -69,7 +69,7 @@ def test_the_window_includes_every_time_that_loses_the_change() -> None:
     """The move can come long before the edit, although it is too late if it comes before the lookup."""
     checked = disturbed(f"Start-Sleep 5\n{LOOKUP}Start-Sleep 3\n{REMOTE}", "somebody moves G")
     remaining, windows = measure_windows(checked, None, SECOND)
-    (window,) = (each for each in windows if not each.accepted)
+    (window,) = (each for each in windows if not each.tolerated)
     times = range(3_500_000, 9 * SECOND, 500_000)
     runs = {at: run_once(replace(checked.scenario, choices={"may/1/1": 1, DISTURBANCE: at})) for at in times}
     losing = [at for at, run in runs.items() if not run.passed]

@@ -334,7 +334,8 @@ def test_conditional_loss_finding_shows_the_command_and_not_its_line_again():
 def test_saved_scenario_names_its_conditional_loss_and_replays_without_a_warning(tmp_path):
     saved = tmp_path / "saved.yaml"
     saved.write_text(check(f"if ({BUSY}) {{ {STOP} }}", EDIT, START).scenario.text)
-    assert "INCONCLUSIVE: the procedure fails in some cases." in CliRunner().invoke(main, ["check", str(saved)]).output
+    output = " ".join(CliRunner().invoke(main, ["check", str(saved)]).output.split())
+    assert "Inconclusive: line 2: this change is lost (offline-edit) if `Get-Process Backup` on line 1" in output
     assert "warning" not in CliRunner().invoke(main, ["replay", run_once(saved).replay]).output
 
 
