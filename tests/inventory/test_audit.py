@@ -120,7 +120,7 @@ def test_advised_commands_can_be_run(tmp_path: Path, build: int) -> None:
         about = json.loads((folder / "cluster.json").read_bytes())
         about["nodes"] = [{**node, "Build": build} for node in about["nodes"]]
         (folder / "cluster.json").write_text(json.dumps(about), encoding="utf-8")
-        for finding in audit(folder).findings:
+        for finding in audit(folder, show=["Site"]).findings:  # masked data gets no command
             if str(finding.kind) in kinds or not finding.advice:
                 continue
             kinds.add(str(finding.kind))
