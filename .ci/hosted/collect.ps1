@@ -17,8 +17,8 @@ try {
     $null = Add-ClusterCheckpoint -ResourceName $name -RegistryCheckpoint $key
     $null = Start-ClusterGroup -Name $name -Wait 60
 
-    Invoke-FailsimScript 'collector' '-Out', $collected
-    failsim import $collected --out $imported
+    Invoke-FailsimScript 'collector' '-Out', $collected, '-Show', 'Setting'
+    failsim import $collected --out $imported --show Setting
     Assert-Success 'failsim import'
     python "$PSScriptRoot/check_import.py" $imported $name $key
     Assert-Success 'check_import.py'
