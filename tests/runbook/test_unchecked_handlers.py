@@ -120,7 +120,6 @@ OTHER_MODES = {
 }
 
 
-@pytest.mark.sampled(one_in=3)
 @pytest.mark.parametrize("text", OTHER_MODES.values(), ids=OTHER_MODES)
 def test_an_error_does_not_make_another_mode_a_handler(text):
     assert check(f"{STRICT}|{BACK}|{text}").passed is True

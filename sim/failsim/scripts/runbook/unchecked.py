@@ -145,8 +145,12 @@ def enters_handler(entry: Entry, write: Entry) -> bool:
 def _is_in_unused_handler(write: Entry, tried: Cases) -> bool:
     """If a case enters the handler and still skips the write, the handler has decided against it."""
     others = (entry for case in tried for entry in case.idle_entries if entry.command == write.command)
-    is_entered = any(enters_handler(entry, write) for entry in others)
-    return any(get_argument(why, "guards") for why in _list_reasons(write)) and not is_entered
+    return bool(_find_calls(write, "guards").difference(*(_find_calls(entry, "entered") for entry in others)))
+
+
+def _find_calls(entry: Entry, argument: str) -> set[int]:
+    """Return the positions of the calls whose reason has this argument."""
+    return {at for at, why in enumerate(_list_reasons(entry)) if get_argument(why, argument)}
 
 
 def _mark(entry: Entry, why: str, remedy: str) -> tuple[Entry, Entry]:
