@@ -324,6 +324,7 @@ def test_check_finishes_a_rolling_restart_with_a_range_of_boot_times():
     ]
     steps[0]["at"] = "1min"
     timing = {"resource_online": {"between": ["5s", "20s"]}, "node_boot": {"between": ["1min", "4min"]}}
+    timing["resource_offline"] = "1s"
     groups = {"Billing": {"resources": {"Ledger": {}}}}
     cluster = {"release": 2022, "nodes": list("ABC"), "groups": groups, "timing": timing}
     expect = {"quorum": "kept", "roles": {"Billing": {"max_downtime": "60s"}}}

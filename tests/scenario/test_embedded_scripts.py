@@ -151,7 +151,7 @@ def test_a_scenario_without_scripts_imports_no_interpreter():
         "failsim.check('scenarios/offline-edit.yaml'); "
         "print(*sorted({m.split('.')[2] for m in sys.modules if 'failsim.scripts.' in m}))"
     )
-    assert python(ROOT, "-c", code, path=ROOT / "sim") == (0, "report runbook\n", "")
+    assert python(ROOT, "-c", code, path=ROOT / "sim") == (0, "runbook\n", "")
 
 
 def list_fates(check):
