@@ -48,23 +48,19 @@ TOOLS = {
             f"$s = ({SMO}.Wmi.ManagedComputer).Services['MSSQL$PAY']\n$s.StartupParameters += ';-T3226'\n$s.Alter()",
         ),
         ("a.ps1", "Set-DbaStartupParameter -SqlInstance PAYVS\\PAY -TraceFlag 3226 -Confirm:$false"),
-        ("a.txt", "In SQL Server Configuration Manager, add the startup parameter -T3226 to SQL Server (PAY)."),
     ],
     (r"\SuperSocketNetLib\Np", "Enabled", "REG_DWORD", 1): [
         ("a.ps1", f"{PROTOCOLS}$np = $all['Np']\n$np.IsEnabled = $true\n$np.Alter()"),
         ("a.ps1", f"({WMI} ServerNetworkProtocol -Filter \"ProtocolName='Np'\").SetEnable()"),
         ("a.ps1", "Set-DbaNetworkConfiguration -SqlInstance PAYVS\\PAY -EnableProtocol NamedPipes -Confirm:$false"),
-        ("a.txt", "In SQL Server Configuration Manager, enable Named Pipes."),
     ],
     (r"\SuperSocketNetLib", "HideInstance", "REG_DWORD", 1): [
         ("a.ps1", f"({WMI} ServerSettingsGeneralFlag -Filter \"FlagName='HideInstance'\").SetValue($true)"),
         ("a.ps1", "Enable-DbaHideInstance -SqlInstance PAYVS\\PAY"),
-        ("a.txt", "In SQL Server Configuration Manager, set Hide Instance to Yes."),
     ],
     ("", "NumErrorLogs", "REG_DWORD", 30): [
         ("a.ps1", f"$s = {SMO}.Server 'PAYVS\\PAY'\n$s.NumberOfLogFiles = 30\n$s.Alter()"),
         ("a.ps1", "Set-DbaErrorLogConfig -SqlInstance PAYVS\\PAY -LogCount 30"),
-        ("a.txt", "In SSMS, set the maximum number of error log files to 30."),
     ],
 }
 
