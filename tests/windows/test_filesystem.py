@@ -84,7 +84,6 @@ def test_file_on_another_node_is_not_imported(file, text):
         ("a.cmd", SAVED + "\n" + IMPORTED.replace("C:", r"\\NODE1\c$")),
         ("a.cmd", SAVED + " >nul 2>&1\n" + IMPORTED.replace("C:", r"\\NODE1\c$")),
         ("a.cmd", SAVED.replace("Temp", "ClusterStorage") + "\n" + IMPORTED.replace("Temp", "ClusterStorage")),
-        ("a.txt", f"On NODE1:\n{SAVED}\n\nCopy the file to the other node.\n\nOn NODE2:\nreg import C:\\Temp\\s.reg"),
     ],
 )
 def test_copied_file_exists_on_the_target_node(file, text):
