@@ -48,6 +48,17 @@ def test_only_a_deciding_setting_is_reported(command, scenario, passed, keys):
     assert (result.meets_expectations, [note.key for note in result.deciding]) == (passed, keys)
 
 
+@pytest.mark.parametrize("node", "AB")
+@pytest.mark.parametrize("command", [failsim.run, failsim.check])
+def test_an_unexpected_outage_without_a_witness_decides_whichever_node_crashes(command, node):
+    role = {"resources": {"App": {"checkpoints": [r"SOFTWARE\App"]}}}
+    cluster = {"release": 2019, "nodes": ["A", "B"], "groups": {"Role": role}}
+    edit = {"do": r"reg add HKLM\SOFTWARE\App /v Port /d 1 /f", "as": "edit"}
+    steps = [edit, {"at": "1min", "fault": "crash", "node": node}]
+    result = command({"cluster": cluster, "steps": steps, "expect": {"writes": {"edit": "kept"}}})
+    assert (result.passed, "quorum.model" in [note.key for note in result.deciding]) == (None, True)
+
+
 def test_a_review_names_the_failure_that_a_setting_decides():
     [review] = failsim.survive(crash(nodes=["A", "B"]), classes="one-node")
     [note] = review.deciding

@@ -50,6 +50,7 @@ registry:
 cluster:
   release: 2019
   nodes: [NODE1, NODE2]
+  quorum: NodeAndDiskMajority
   groups:
     Print Group:
       resources:

@@ -346,7 +346,8 @@ class Check(SearchResult, kw_only=True):
         return [*outcome, *other.hints.worst, *probed]
 
     def _check_briefly(self, changed: Scenario, at_most: int = SLOW_END_BRANCHES, **options: Any) -> Check:
-        return self.recheck(self.job, changed, at_most=at_most, progress=_watch_time, only_expected=True, **options)
+        options = {"only_expected": True} | options
+        return self.recheck(self.job, changed, at_most=at_most, progress=_watch_time, **options)
 
     @property
     def _has_few_timings(self) -> bool:
@@ -358,7 +359,8 @@ class Check(SearchResult, kw_only=True):
         is_small = self._has_few_timings and self.branches <= REPEATED_BRANCHES
         if not (self.finds_no_failure and changed.expect.stated and is_small and is_same_release):
             return None
-        other = self._check_briefly(share_default_run(changed), BRIEF_BRANCHES)
+        # An unexpected loss or outage fails too, and a sample of timings can miss it.
+        other = self._check_briefly(share_default_run(changed), BRIEF_BRANCHES, only_expected=changed.is_in_suite)
         if failures := (*other.failing, *other.held_to(Standard.FINDINGS).warning_failures):
             return f"in some timings {state_failure(failures[0])}"
         return "" if other.passed and changed.tolerate is None else None  # a single run tolerates no loss

@@ -89,7 +89,13 @@ def note_list_order(checked: Check, progress: Progress) -> Check:
             return assume(assumed, "other orders were not checked")
         with suppress(RunError):  # the scenario's `choices:` may not exist in this order
             reordered = replace(scenario, cluster=plan)
-            other = check(reordered, policy=checked.policy, until=checked.until, progress=limit, only_expected=True)
+            other = check(
+                reordered,
+                policy=checked.policy,
+                until=checked.until,
+                progress=limit,
+                only_expected=scenario.is_in_suite,
+            )
             checked = replace(checked, interrupted=other.interrupted)
             if passes and other.held_to(Standard.FINDINGS).failure_records:
                 return doubt(assumed, order)
