@@ -56,7 +56,7 @@ def get_values(sim):
 )
 def test_power_is_cut_before_and_after_each_save(program, code):
     found = []
-    for sim in crashes(program(f"{IMPORTS}time.sleep(30)\n{code}\ntime.sleep(1e6)")):
+    for sim in crashes(program(f"{IMPORTS}time.sleep(30)\n{code}\ntime.sleep(1e6)"), recovery=None):
         result = sim.result()
         assert (result.passed, result.all_warnings) == (True, ())
         found.append(get_values(sim))

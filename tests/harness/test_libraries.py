@@ -67,7 +67,7 @@ def require(library):
         stop(f"needs {library}: pip install -r .ci/libraries.txt")
 
 
-def list_losses(program, storage):
+def list_losses(program, storage, *, passes=True):
     """Return the crash points that lose an acknowledged job. The service must finish its jobs after every point."""
     acknowledged, lost, finished = set(), [], []  # `lost` has one entry for each start
     broker = SimpleNamespace(
@@ -90,8 +90,8 @@ def list_losses(program, storage):
         assert len(lost) in finished
         if any(lost):
             losses.append(sim.crash_point)
-        else:
-            assert sim.result().passed is True
+        if not (any(lost) and passes):
+            assert sim.result().passed is passes
     return losses
 
 
@@ -118,7 +118,7 @@ def test_a_safe_service_keeps_its_jobs(program, library, storage):
 )
 def test_an_unsafe_service_loses_jobs_in_a_power_loss(program, library, storage, line, loss):
     require(library)
-    points = list_losses(program, storage)
+    points = list_losses(program, storage, passes=library != "peewee")  # a commit without a sync is itself a failure
     assert points
     for point in points:
         assert "loses power, and the data that was not synced is lost" in point

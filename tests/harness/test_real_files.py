@@ -349,7 +349,8 @@ def test_what_the_test_changes_in_the_real_folder_reaches_the_program(run, top):
 
 def test_a_replacement_or_removal_reaches_the_program_although_the_real_folder_looks_the_same(run, top):
     run("for path in new, sub / 'd', empty / 'e': path.touch()", sim := failsim.Simulation(CLUSTER, shared=[top]))
-    shutil.copy2(top / "b", top / "a")  # they have the same size and time
+    for copy in shutil.copyfile, shutil.copystat:  # the same size and time; Wine 8 cannot run `copy2`
+        copy(top / "b", top / "a")
     (top / "new").unlink(missing_ok=True)
     shutil.rmtree(top / "sub")
     (top / "sub").mkdir()
