@@ -359,8 +359,9 @@ class Check(SearchResult, kw_only=True):
         is_small = self._has_few_timings and self.branches <= REPEATED_BRANCHES
         if not (self.finds_no_failure and changed.expect.stated and is_small and is_same_release):
             return None
-        # An unexpected loss or outage fails too, and a sample of timings can miss it.
-        other = self._check_briefly(share_default_run(changed), BRIEF_BRANCHES, only_expected=changed.is_in_suite)
+        # An unexpected outage fails too, and a sample can miss it. But the demonstration of a loss promises no safety.
+        only_expected = changed.is_in_suite or changed.expect.shows_loss
+        other = self._check_briefly(share_default_run(changed), BRIEF_BRANCHES, only_expected=only_expected)
         if failures := (*other.failing, *other.held_to(Standard.FINDINGS).warning_failures):
             return f"in some timings {state_failure(failures[0])}"
         return "" if other.passed and changed.tolerate is None else None  # a single run tolerates no loss

@@ -135,7 +135,7 @@ def list_assumed_settings(scenario: Scenario, events: Iterable[AnyEvent]) -> Ite
     yield from _list_hang_cures(plan, events)
     yield from _list_migration_times(plan, seen)
     # A scenario that demonstrates a loss has chosen its times for that, and promises nothing.
-    shows_loss = any(not any(fate.survives for fate in each.fates) for each in scenario.expect.writes.values())
+    shows_loss = scenario.expect.shows_loss
     if not (scenario.has_regression_limits or scenario.recorded or shows_loss):  # a recording waits for the cluster
         yield from _list_slow_times(plan, events)
 
