@@ -25,7 +25,8 @@ def _get_outcome(sim):
 
 def _crashes(script, writes):
     applications = {"Orders": failsim.Program(script)}
-    return failsim.crashes(make_cluster(), applications=applications, during=f"{writes}min", sample=3 * writes)
+    options = {"during": f"{writes}min", "sample": 3 * writes, "recovery": None}  # one crash each, as by hand
+    return failsim.crashes(make_cluster(), applications=applications, **options)
 
 
 def with_crashes(script, writes):
