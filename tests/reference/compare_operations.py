@@ -16,12 +16,12 @@ from tests.reference.operations import Hints, Outcome, initial_state, successors
 from tests.reference.presence import list_changes
 from tests.reference.timeline import S, Timeline
 from tests.reference.workdays import command_text, generate, to_yaml
-from tests.support.runs import run_once
+from tests.support.runs import run_plainly
 
 
 def observe(timeline: Timeline) -> list[tuple[Outcome, Hints]]:
     """Read the state at the end of each step from failsim's history."""
-    events = deque(run_once(failsim.loads(to_yaml(timeline))).history)
+    events = deque(run_plainly(failsim.loads(to_yaml(timeline))).history)
     nodes = dict.fromkeys(timeline["nodes"], "Up")
     owners = {g: role["owner"] for g, role in timeline["roles"].items()}
     states = {r: "Online" if each["online"] else "Offline" for r, each in timeline["resources"].items()}

@@ -14,7 +14,7 @@ from tests.reference.recovery import RecoveryModel
 from tests.reference.timeline import Timeline
 from tests.reference.votes import WITNESS
 from tests.support.regressions import each_regression
-from tests.support.runs import run_once
+from tests.support.runs import run_plainly
 
 BATCHES = 8
 
@@ -46,7 +46,7 @@ def simulated(timeline: Timeline) -> RecoveryModel:
 
 def differences(model: RecoveryModel) -> list[str]:
     try:
-        run = run_once(failsim.loads(to_yaml(model.t)))
+        run = run_plainly(failsim.loads(to_yaml(model.t)))
     except AssertionError as error:  # report it with its seed
         return [f"the simulator failed: {error}"]
     return model.availability.differences(run.availability)

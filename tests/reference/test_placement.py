@@ -14,7 +14,7 @@ from tests.reference.placement import RULES, PlacementModel
 from tests.reference.stretched import generate
 from tests.reference.timeline import Timeline
 from tests.support.regressions import each_regression
-from tests.support.runs import run_once
+from tests.support.runs import run_plainly
 
 BATCHES = 4
 
@@ -27,7 +27,7 @@ def simulated(timeline: Timeline, ignored: str | None = None) -> PlacementModel:
 
 def differences(model: PlacementModel) -> list[str]:
     try:
-        run = run_once(failsim.loads(to_yaml(model.t)))
+        run = run_plainly(failsim.loads(to_yaml(model.t)))
     except AssertionError as error:  # report it with its seed
         return [f"the simulator failed: {error}"]
     found = model.availability.differences(run.availability)

@@ -12,14 +12,14 @@ from tests import sizes
 from tests.laws.realistic.observer import Observer
 from tests.reference import replicas
 from tests.reference.standby_sites import GAP_HOURS, generate, to_scenario
-from tests.support.runs import run_once
+from tests.support.runs import run_plainly
 
 GAP = GAP_HOURS * 3_600_000_000
 
 
 def differences(cluster, events) -> list[str]:
     """Return the differences after the first event that has any."""
-    history = run_once(to_scenario(cluster, events)).history
+    history = run_plainly(to_scenario(cluster, events)).history
     model, seen = replicas.ReplicaModel(cluster), Observer(history[0])
     for number, event in enumerate([{}, *events]):
         for each in history:

@@ -13,7 +13,7 @@ from tests import sizes
 from tests.laws.realistic.observer import replay
 from tests.reference.subnets import SubnetModel
 from tests.reference.zones import FAULT_MS, FAULTS, REPAIR_MS, generate
-from tests.support.runs import run_once
+from tests.support.runs import run_once, run_plainly
 
 
 def compare_state(model: SubnetModel, history, *, may_have_moved: bool = False) -> Iterator[str]:
@@ -36,7 +36,7 @@ def compare_state(model: SubnetModel, history, *, may_have_moved: bool = False) 
 
 
 def differences(scenario, model_type: type[SubnetModel] = SubnetModel) -> list[str]:
-    history = run_once(scenario).history
+    history = run_plainly(scenario).history
     healthy, faulty = (model_type(scenario["cluster"], fault) for fault in ({}, *scenario["steps"]))
     before, during = ([each for each in history if each.at < end * 1_000] for end in (FAULT_MS, REPAIR_MS))
     found = [f"before the fault, {each}" for each in compare_state(healthy, before)]

@@ -7,6 +7,7 @@ the scenario does not expect; `tests/routes/` tests that.
 import failsim
 from failsim.api import as_scenario
 from failsim.cluster.profile import Profile
+from failsim.explore.runs.rerun import run_scenario
 from failsim.judge.result import Standard
 from failsim.routes import runs
 
@@ -16,6 +17,11 @@ def run_once(scenario, *, profile=None, until=None, strict=False, **options):
     scenario = scenario if profile is None else scenario.under(Profile(profile))
     run = runs.run_once(scenario, until=runs.parse_until(until), **options)
     return run.as_strict() if strict else run
+
+
+def run_plainly(scenario):
+    """The default run alone. `run_once` also tries other timings if a fault has no effect, as random ones often do."""
+    return run_scenario(scenario).verdict()
 
 
 def check_expectations(scenario, *, strict=False, **options):
