@@ -21,7 +21,7 @@ def run_once(scenario, *, profile=None, until=None, strict=False, **options):
 
 def run_plainly(scenario):
     """The default run alone. `run_once` also tries other timings if a fault has no effect, as random ones often do."""
-    return run_scenario(scenario).verdict()
+    return run_scenario(as_scenario(scenario)).verdict()
 
 
 def check_expectations(scenario, *, strict=False, **options):
