@@ -127,7 +127,9 @@ def test_only_the_virtual_machine_of_the_quarantined_node_fails_over_at_once():
     groups = {f"On{node}": role(f"VM{node}", type="Virtual Machine") | {"owner": node} for node in "AB"}
     found = searched("node A and node B", nodes="ABCD", groups=groups, properties={"QuarantineThreshold": 1})
     answers = found.cells[0].roles
-    assert answers["OnA"].downtime < 240_000_000 < run_whole_cluster(found)["OnB"].downtime <= answers["OnB"].downtime
+    run = run_whole_cluster(found)
+    assert run["OnA"].downtime < 240_000_000 < run["OnB"].downtime
+    assert answers["OnA"].downtime == answers["OnB"].downtime >= run["OnB"].downtime  # it can be either node
 
 
 @pytest.mark.parametrize(
