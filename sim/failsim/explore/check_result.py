@@ -345,9 +345,12 @@ class Check(SearchResult, kw_only=True):
         outcome = read_examples(changed, other.failure_tokens)
         return [*outcome, *other.hints.worst, *probed]
 
-    def _check_briefly(self, changed: Scenario, at_most: int = SLOW_END_BRANCHES, **options: Any) -> Check:
-        options = {"only_expected": True} | options
-        return self.recheck(self.job, changed, at_most=at_most, progress=_watch_time, **options)
+    def _check_briefly(
+        self, changed: Scenario, at_most: int = SLOW_END_BRANCHES, *, only_expected: bool = True, **options: Any
+    ) -> Check:
+        return self.recheck(
+            self.job, changed, at_most=at_most, progress=_watch_time, only_expected=only_expected, **options
+        )
 
     @property
     def _has_few_timings(self) -> bool:
