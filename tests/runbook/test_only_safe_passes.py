@@ -203,11 +203,6 @@ def test_other_unreached_commands_are_no_doubt(lines):
     "lines",
     [
         ("net start App", f"if ($LASTEXITCODE -eq 0) {{ {EDIT} }}"),
-        (
-            f"function Undo {{ {LOSS} }}",
-            r"if ((gp HKLM:\SOFTWARE\App).Port -eq 1) { Undo }",
-            f"try {{ {SET_MODE} -ea 0 }} catch {{ Undo }}",
-        ),
         pytest.param(
             (
                 f"icm B, A {{ if ($env:COMPUTERNAME -eq 'A') {{ {STOP}; {START} }}",
@@ -219,6 +214,12 @@ def test_other_unreached_commands_are_no_doubt(lines):
 )
 def test_a_change_that_needs_an_event_that_is_not_simulated_is_a_doubt(lines):
     assert judge(SET_MODE, *lines) == (None, {"not-reached"})
+
+
+@pytest.mark.parametrize("other_call", ["", r"if ((gp HKLM:\SOFTWARE\App).Port -eq 1) { Undo }"])
+def test_a_function_that_an_unused_handler_calls_is_a_doubt(other_call):
+    handler = f"try {{ {SET_MODE} -ea 0 }} catch {{ Undo }}"
+    assert judge(SET_MODE, f"function Undo {{ {LOSS} }}", other_call, handler) == (None, {"script-error"})
 
 
 @pytest.mark.parametrize(

@@ -125,6 +125,24 @@ def test_an_error_does_not_make_another_mode_a_handler(text):
     assert check(f"{STRICT}|{BACK}|{text}").passed is True
 
 
+ROLLBACKS = {
+    "after an error": ("if ($ok) { exit 0 }; Write-Error x; Back", None),
+    "after a warning": ("if ($ok) { exit 0 }; Write-Warning x; Back", True),
+    "through another function": ("function Undo { Write-Error x; Back }|if (-not $ok) { Undo }", None),
+    "switched off": (f"{PROBE} catch {{|if (-not $undo) {{ throw }}|Back }}", True),
+    "never entered": (f"try {{ {EDIT} -ea Continue }} catch {{ Back }}", None),
+}
+
+
+@pytest.mark.quick(one_in=4)
+@pytest.mark.parametrize(
+    "idle", ["if ($undo) { Back }", "function Unused { Back; Back }", f"{PROBE} catch {{ if ($undo) {{ Back }} }}"]
+)
+@pytest.mark.parametrize(("text", "passed"), ROLLBACKS.values(), ids=ROLLBACKS)
+def test_an_earlier_call_that_never_runs_changes_no_verdict(text, passed, idle):
+    assert check(f"{STRICT}; $undo = $false|function Back {{ {UNDO} }}|{idle}|{FLAG}|{text}").passed is passed
+
+
 @pytest.mark.parametrize("test", ["if (-not (Test-Connection B -Quiet))", "cluster.exe res App|if ($LASTEXITCODE)"])
 def test_a_check_can_fail_in_the_second_round(test):
     loop = f"$done = $false|foreach ($i in 1, 2) {{|{test} {{|if ($done) {{ BACK }}|exit 1 }}|$done = $true }}"

@@ -20,9 +20,10 @@ from failsim.history.questions import QuestionKind
 from failsim.judge.rule_ids import NOT_REACHED
 from failsim.judge.wording import join_with_and
 from failsim.scenario.model import Scenario
+from failsim.scripts.runbook.calls import Path, find_same_call, split_by_call
 from failsim.scripts.runbook.case import SKIPPED, Cases, CheckedCase
 from failsim.scripts.runbook.search import NO_TIME_FOR_OWNERS, OUT_OF_TIME, Searched
-from failsim.scripts.runbook.unchecked import enters_handler, mark_unchecked
+from failsim.scripts.runbook.unchecked import mark_unchecked
 from failsim.syntax import lazy_re as re
 from failsim.syntax.reason import HarmlessOffer, Reason, get_argument, get_kind
 from failsim.syntax.sequences import distinct
@@ -60,7 +61,7 @@ def merge_accounts(searched: Searched, main: CheckedCase, *, fails: bool, may_st
     )
     not_reached = _first_for_each_command(not_reached)
     if not_reached and not may_stop:
-        not_reached = mark_unchecked(not_reached, cases, searched.tried)
+        not_reached = mark_unchecked(not_reached, cases)
     return account.merge_sites((*unresolved, *not_reached, *assumed))
 
 
@@ -182,16 +183,18 @@ def _doubt_handler(write: Entry, cases: Cases) -> Entry | None:
     is_accepted = account.find_suppression(cases[0].scenario.suppressions, write.location, NOT_REACHED)
     if is_accepted or not account.may_write_registry(write):
         return None
+    doubts = (_doubt_call(replace(write, why=call.why), path, cases) for path, call in split_by_call(write).items())
+    return next(filter(None, doubts), None)
 
+
+def _doubt_call(write: Entry, path: Path, cases: Cases) -> Entry | None:
     doubt = None
     # The handler's first run decides. With more forced failures, one of them may be what stops it.
     for case in sorted(cases, key=lambda case: len(case.forced_failures)):
         failed = {asked.location.statement for asked in case.questions if asked.name in case.forced_failures}
-        for entry in case.idle_entries:
-            if entry.command != write.command:
-                continue
+        for entry in find_same_call(case.idle_entries, write, path):
             stop = entry.code == account.STOPPED and get_argument(entry.why, "where")
-            is_entered = enters_handler(entry, write)
+            is_entered = get_argument(entry.why, "entered") and not get_argument(write.why, "entered")
             is_entered = is_entered or (len(case.forced_failures) == 1 and _stops_in_new_scope(failed, entry, write))
             if get_argument(entry.why, "guards"):
                 has_stop = any(_ERROR_ACTION_STOP.search(script.code) for script in case.scenario.scripts)
@@ -253,9 +256,8 @@ def _gets_past_test(failed: set[Statement], idle: Entry, stop: object, passed: s
     stops_itself = place(stop) in failures and place(stop) != place(write)
     if passed is not None:
         # The order of lines misleads if there are functions, or if the script stops in the branch above an `else`.
-        for why in get_argument(idle.why, "uses") or [idle.why]:  # each call of a function has its own test
-            if isinstance(at := get_argument(why, "where"), Location) and (get_kind(why) == "jump", at.line) in passed:
-                return not stops_itself
+        if (get_kind(idle.why) == "jump", test.line) in passed:
+            return not stops_itself
         if get_argument(idle.why, "outcome") == "true":
             return False
     return not stops_itself and max(failures, default=(0, 0)) <= place(test) <= place(stop) <= place(write)

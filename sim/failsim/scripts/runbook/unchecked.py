@@ -13,6 +13,7 @@ from failsim.history.account import UNCHECKED, Entry, Location, may_write_regist
 from failsim.registry import Win32
 from failsim.scenario.assumed_witness import asks_for_assumed_witness
 from failsim.scenario.model import Scenario
+from failsim.scripts.runbook.calls import split_by_call
 from failsim.scripts.runbook.case import Cases
 from failsim.scripts.runbook.input_tests import MissingParameter
 from failsim.syntax import lazy_re as re
@@ -30,17 +31,14 @@ _VARIABLE = re.compile(r"\$(?:\w+:)?(\w+)")
 _ASSIGNMENT = re.compile(r"\$(?:\w+:)?(\w+)\s*(?:\+?=|\bin\b)([^\n;]*)")
 
 
-def mark_unchecked(entries: Sequence[Entry], cases: Cases, tried: Cases) -> list[Entry]:
-    """Give the code `UNCHECKED`, and the line that resolves it, to each command that rules out a pass.
-
-    `tried`: also the cases that were dropped, because their failure changed nothing.
-    """
+def mark_unchecked(entries: Sequence[Entry], cases: Cases) -> list[Entry]:
+    """Give the code `UNCHECKED`, and the line that resolves it, to each command that rules out a pass."""
     scenario = cases[0].scenario
     relevant = [entry for entry in entries if can_lose_change(entry, scenario)]
     marked = dict(_mark_after_needless_start(relevant, cases))
     shell = scenario.scripts[0].shell if relevant and scenario.scripts else ""
     if shell == "powershell":
-        marked |= _mark_unsimulated(relevant, scenario, tried)
+        marked |= _mark_parallel_tests(relevant, scenario)
     if relevant and asks_for_assumed_witness(scenario):
         marked |= _mark_hidden_by_witness(relevant)
     if shell in ("powershell", "cmd"):
@@ -97,16 +95,11 @@ def _list_hiding_parameters(entries: Iterable[Entry], scenario: Scenario) -> Ite
         forwarded = parameters.list_forwarded_parameters(script)
     for entry in entries:
         hiding: list[MissingParameter] = []
-        for why in _list_reasons(entry):
-            if isinstance(where := get_argument(why, "where"), Location):
-                hiding += deciding.get((where.main_line, get_kind(why) == "jump"), ())
+        for call in split_by_call(entry).values():
+            if isinstance(where := get_argument(call.why, "where"), Location):
+                hiding += deciding.get((where.main_line, get_kind(call.why) == "jump"), ())
                 hiding += forwarded if where.file else ()
         yield distinct(hiding)
-
-
-def _list_reasons(entry: Entry) -> list[str]:
-    """Each call of a function has its own reason."""
-    return get_argument(entry.why, "uses") or [entry.why]
 
 
 def _mark_hidden_by_parameters(entries: Sequence[Entry], scenario: Scenario) -> Iterator[tuple[Entry, Entry]]:
@@ -123,8 +116,8 @@ def _mark_hidden_by_witness(entries: Iterable[Entry]) -> Iterator[tuple[Entry, E
     return (_mark(entry, why, remedy) for entry in entries if get_kind(entry.why) != "what-if")
 
 
-def _mark_unsimulated(entries: Iterable[Entry], scenario: Scenario, tried: Cases) -> Iterator[tuple[Entry, Entry]]:
-    """Mark what needs an error that no case has, or another node's copy of a remote block at the same time."""
+def _mark_parallel_tests(entries: Iterable[Entry], scenario: Scenario) -> Iterator[tuple[Entry, Entry]]:
+    """Mark what needs another node's copy of a remote block at the same time."""
     from failsim.scripts.runbook.parameters import list_parallel_tests  # noqa: PLC0415 - only for PowerShell
 
     parallel = list_parallel_tests(scenario.scripts[0].text)
@@ -133,31 +126,12 @@ def _mark_unsimulated(entries: Iterable[Entry], scenario: Scenario, tried: Cases
         if isinstance(where, Location) and where.main_line in parallel:
             why = f"the test on {where} may run while another node stops or moves the role, which is not simulated"
             yield _mark(entry, why, "test the state after the block, or add -ThrottleLimit 1")
-        elif may_write_registry(entry) and _is_in_unused_handler(entry, tried):
-            yield _mark(entry, "an error handler calls it, but no simulated error enters that handler", _ENTER_HANDLER)
-
-
-def enters_handler(entry: Entry, write: Entry) -> bool:
-    """Whether the case of `entry` enters the handler or function around this write, unlike the case of `write`."""
-    return bool(get_argument(entry.why, "entered")) and not get_argument(write.why, "entered")
-
-
-def _is_in_unused_handler(write: Entry, tried: Cases) -> bool:
-    """If a case enters the handler and still skips the write, the handler has decided against it."""
-    others = (entry for case in tried for entry in case.idle_entries if entry.command == write.command)
-    return bool(_find_calls(write, "guards").difference(*(_find_calls(entry, "entered") for entry in others)))
-
-
-def _find_calls(entry: Entry, argument: str) -> set[int]:
-    """Return the positions of the calls whose reason has this argument."""
-    return {at for at, why in enumerate(_list_reasons(entry)) if get_argument(why, argument)}
 
 
 def _mark(entry: Entry, why: str, remedy: str) -> tuple[Entry, Entry]:
     return entry, replace(entry, why=why, remedy=f"{remedy}; {_IF_NEVER}", code=UNCHECKED)
 
 
-_ENTER_HANDLER = "add -ErrorAction Stop to the commands that it guards"
 _IF_NEVER = "if it will not run, add the comment 'failsim: ignore[not-reached] <your reason>'"
 
 

@@ -132,20 +132,12 @@ class _ReportBuilder:
         if len(seen) > _MAX_CALL_DEPTH:
             return Finding(Status.UNRESOLVED, f"call chains of more than {_MAX_CALL_DEPTH} functions are not analyzed")
 
-        findings = [
-            self._explain_use(caller, use, seen | {point.name})
+        findings = {
+            (caller.source.file, use): self._explain_use(caller, use, seen | {point.name})
             for caller in self.all
             for use in site_numbers(caller.inventory.uses.get(point.name, 0))
-        ]
-        if not findings:
-            return self._explain_unused(evidence, point.name)
-
-        # One unresolved use makes the body unresolved. It is "not reached" only if every use is.
-        for finding in findings:
-            if finding is not None and finding.status is Status.UNRESOLVED:
-                return finding
-        uses = [why for each in findings if each for why in get_argument(each.why, "uses") or [each.why]]
-        return None if None in findings else Finding(Status.NOT_REACHED, with_arguments(uses[0], uses=uses))
+        }
+        return _merge_uses(findings) if findings else self._explain_unused(evidence, point.name)
 
     def _explain_use(self, evidence: SourceCoverage, use: int, seen: frozenset[str]) -> Finding | None:
         finding = self._find_status(evidence, use, seen)
@@ -165,6 +157,24 @@ class _ReportBuilder:
         if ran_no_change and evidence is self.all[0] and not surroundings.inputs.call:
             return Finding(Status.UNRESOLVED, ONLY_FUNCTIONS)
         return Finding(Status.NOT_REACHED, Reason.of("never-called", name=evidence.source.functions.get(name, name)))
+
+
+def _merge_uses(findings: dict[tuple[str, int], Finding | None]) -> Finding | None:
+    """One unresolved use makes a body unresolved. It is "not reached" only if every use is.
+
+    The argument `uses` keeps the reason of each, for `failsim.scripts.runbook.calls`.
+    """
+    found = {call: each for call, each in findings.items() if each}
+    unresolved = [each for each in found.values() if each.status is Status.UNRESOLVED]
+    if len(found) < len(findings) and not unresolved:
+        return None
+    uses = {
+        (call, *path): why
+        for call, each in found.items()
+        for path, why in (get_argument(each.why, "uses") or {(): each.why}).items()
+    }
+    first = (*unresolved, *found.values())[0]
+    return replace(first, why=with_arguments(first.why, uses=uses))
 
 
 def _mark_handler(evidence: SourceCoverage, number: int, why: str) -> Reason:
