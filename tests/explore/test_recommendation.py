@@ -154,6 +154,12 @@ def test_run_and_blame_give_the_simplest_fix(draft: Draft, fix: str) -> None:
     assert (lost.advised.fix, cure.simplest) == (fix, fix)
 
 
+@pytest.mark.parametrize("name", ["heard-by-nobody", "minority-gives-way"])
+def test_an_edit_on_an_owner_that_is_cut_off_waits_for_another_node(name: str) -> None:
+    (lost,) = (write for write in run_once(ROOT / "scenarios" / f"{name}.yaml").writes if not write.survives)
+    assert lost.advised.fix == f"wait until Spooler is online on another node, and make the change there{KEPT}"
+
+
 def test_a_repair_is_not_moved_ahead_of_the_failure_that_it_repairs() -> None:
     run = run_once(failsim.load(ROOT / "scenarios" / "ping-pong.yaml"))
     (repair,) = (write for write in run.writes if not write.survives)

@@ -26,7 +26,7 @@ BEFORE = re.compile(
     r"before (.+?)(?: \(step (\d+)\))?, (?:while|and on (\w+),)"
 )
 ON_OWNER = re.compile(r"make the change on (\w+), which owns")
-WAIT = re.compile(r"wait until (\w+) is online on (\w+),")
+WAIT = re.compile(r"wait until (\w+) is online on (?:(\w+)|the owner node|another node),")
 AWAIT_SAVE = re.compile(r"wait until the cluster has saved the change, which takes ([\d.]+) s")
 
 
@@ -102,10 +102,9 @@ def follow(fix, steps, index, run):
         edit["on"] = found[1]
         return "on the owner", steps
     if found := WAIT.search(fix):
-        starts = (
-            each for each in run.reading.list_changes({found[1]}) if (each.state, each.node) == (ONLINE, found[2])
-        )
-        edit.update(at=next(each.at / 1e6 for each in starts if each.at / 1e6 >= edit["at"]) + 0.001, on=found[2])
+        later = (each for each in run.reading.list_changes({found[1]}) if each.at / 1e6 >= edit["at"])
+        start = next(each for each in later if each.state == ONLINE and found[2] in (None, each.node))
+        edit.update(at=start.at / 1e6 + 0.001, on=start.node)
         return "a wait", steps
     if found := AWAIT_SAVE.search(fix):
         for step in steps[index + 1 :]:

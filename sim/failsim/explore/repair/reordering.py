@@ -156,12 +156,15 @@ def _propose_waits(case: LossCase, resource: str) -> _Candidates:
 
     passed = (each.step for each in control.commands.values() if position < each.id < start.id)
     *_, last_step = case.index, *(step - 1 for step in passed if 0 < step <= len(case.scenario.steps))
-    for host in _list_hosts(control, resource, start.id):
+    hosts = {host: host.name for host in _list_hosts(control, resource, start.id)}
+    if start.node != case.write.node:  # a wait for any owner ends at once while the failing node is still one
+        hosts.setdefault(_Host(control.resources[resource].group, start.node), "another node")
+    for host, name in hosts.items():
         expect = Expect(resources={resource: ExpectedResource(ONLINE, host.node)})
         # The wait begins at the time of this loss, not at any time of the edit's range.
         wait = Step(act=Do(()), when=case.step.when, expect=expect, within=LONGEST_WAIT)
         change = ScenarioChange(rearrange=partial(_await_online, case.index, last_step, wait, host))
-        yield f"wait until {resource} is online on {host.name}, and make the change there", change
+        yield f"wait until {resource} is online on {name}, and make the change there", change
 
 
 def _awaits_accident(reading: HistoryIndex, resource: str, first: int, last: int) -> bool:
