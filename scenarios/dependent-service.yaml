@@ -26,10 +26,10 @@ steps:
     do: reg add HKLM\SOFTWARE\Contoso\Shop\Database /v Pool /t REG_DWORD /d 50 /f
     as: pool
   - do: cluster resource Frontend /online /wait      # Database comes online first
-  - at: 60s
+  - at: 10min
     fault: crash
     node: NODE2
-until: 2min
+until: 12min
 expect:
   writes: {theme: kept, pool: {fate: lost, cause: offline-edit}}
   resources: {Database: {state: Online, node: NODE3}, Frontend: {state: Online, node: NODE3}}

@@ -59,6 +59,20 @@ def test_an_unexpected_outage_without_a_witness_decides_whichever_node_crashes(c
     assert (result.passed, "quorum.model" in [note.key for note in result.deciding]) == (None, True)
 
 
+@pytest.mark.parametrize(("expected", "passed"), [({}, True), ({"edit": "kept"}, None)])
+def test_an_expected_loss_excuses_the_witness_only_if_no_edit_must_survive(expected, passed):
+    role = {"resources": {"App": {"checkpoints": [r"SOFTWARE\App"]}}}
+    cluster = {"release": 2019, "nodes": ["A", "B"], "groups": {"Role": role}}
+    edit = r"reg add HKLM\SOFTWARE\App /d 1 /f /v"
+    steps = [
+        {"do": ["Stop-ClusterResource App", f"{edit} Mode", "Start-ClusterResource App"], "as": "offline"},
+        {"at": "1min", "do": f"{edit} Port", "as": "edit"},
+        {"at": "2min", "fault": "crash", "node": "A"},
+    ]
+    expect = {"writes": {"offline": "lost"} | expected}
+    assert failsim.check({"cluster": cluster, "steps": steps, "expect": expect}).passed is passed
+
+
 def test_a_review_names_the_failure_that_a_setting_decides():
     [review] = failsim.survive(crash(nodes=["A", "B"]), classes="one-node")
     [note] = review.deciding

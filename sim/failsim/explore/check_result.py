@@ -32,7 +32,7 @@ from failsim.explore.reruns.assumed_settings import DURATION_KEYS
 from failsim.explore.reruns.deciding import find_deciding, rank_roles, read_examples, without_repeats
 from failsim.explore.reruns.open_durations import Searched, doubt_other_expectations, warn_of_open_durations
 from failsim.explore.reruns.slow_edits import SlowRun, expects_edits
-from failsim.explore.reruns.slow_end import estimate_slow_end, list_own_limits, needs_slow_end
+from failsim.explore.reruns.slow_end import estimate_slow_end, list_own_limits, needs_slow_end, only_shows_losses
 from failsim.explore.runs.accounts import LocatedWarning, describe_unresolved, entries_to_json
 from failsim.explore.runs.deadline import OutOfTimeError, require_time
 from failsim.explore.runs.job import Job, Timing
@@ -363,7 +363,7 @@ class Check(SearchResult, kw_only=True):
         if not (self.finds_no_failure and changed.expect.stated and is_small and is_same_release):
             return None
         # An unexpected outage fails too, and a sample can miss it. But the demonstration of a loss promises no safety.
-        only_expected = changed.is_in_suite or changed.expect.shows_loss
+        only_expected = changed.is_in_suite or only_shows_losses(changed)
         other = self._check_briefly(share_default_run(changed), BRIEF_BRANCHES, only_expected=only_expected)
         if failures := (*other.failing, *other.held_to(Standard.FINDINGS).warning_failures):
             return f"in some timings {state_failure(failures[0])}"

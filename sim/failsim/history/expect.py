@@ -108,11 +108,6 @@ class Expect(Frozen, kw_only=True):
         return self.has_availability or self.in_steps
 
     @property
-    def shows_loss(self) -> bool:
-        """Whether some change is expected not to survive."""
-        return any(not any(fate.survives for fate in each.fates) for each in self.writes.values())
-
-    @property
     def has_availability(self) -> bool:
         """Whether there are expectations under `roles:` or `quorum:`."""
         return bool(self.roles or self.quorum)

@@ -25,6 +25,7 @@ from failsim.declarations.faults import FaultKind, Impact, kinds_with
 from failsim.declarations.settings import default_value
 from failsim.explore.parts.influence import with_resources
 from failsim.explore.reruns.assumed_storage import list_paths, list_placements
+from failsim.explore.reruns.slow_end import only_shows_losses
 from failsim.explore.reruns.unmeasured import list_uses, with_slow_durations
 from failsim.history.events import (
     AnyEvent,
@@ -134,9 +135,8 @@ def list_assumed_settings(scenario: Scenario, events: Iterable[AnyEvent]) -> Ite
     yield from _list_assumed_parameters(plan, seen)
     yield from _list_hang_cures(plan, events)
     yield from _list_migration_times(plan, seen)
-    # A scenario that demonstrates a loss has chosen its times for that, and promises nothing.
-    shows_loss = scenario.expect.shows_loss
-    if not (scenario.has_regression_limits or scenario.recorded or shows_loss):  # a recording waits for the cluster
+    # A recording waits for the cluster, and the demonstration of a loss has chosen its times for that.
+    if not (scenario.has_regression_limits or scenario.recorded or only_shows_losses(scenario)):
         yield from _list_slow_times(plan, events)
 
 

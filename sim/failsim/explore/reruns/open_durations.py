@@ -26,7 +26,7 @@ from failsim.explore.reruns.slow_edits import (
     find_loss,
     state_slow_loss,
 )
-from failsim.explore.reruns.slow_end import EXTRA_TIME, is_met, list_own_limits
+from failsim.explore.reruns.slow_end import EXTRA_TIME, is_met, list_own_limits, only_shows_losses
 from failsim.explore.reruns.unmeasured import list_unmeasured, with_open_durations
 from failsim.explore.runs.deadline import OutOfTimeError
 from failsim.explore.runs.job import Job
@@ -51,7 +51,7 @@ class Searched(NamedTuple):
 def warn_of_open_durations(job: Job, search: Callable[[Job], Searched]) -> Iterator[ScenarioNote]:
     """Yield a warning if some durations break a limit or lose an edit, or if the search cannot rule that out."""
     scenario = job.scenario
-    if not list_unmeasured(scenario.cluster) or _only_shows_losses(scenario):
+    if not list_unmeasured(scenario.cluster) or only_shows_losses(scenario):
         return
     if not scenario.is_in_suite and expects_edits(scenario) and find_loss(job.rerun({}).verdict()):
         return  # it fails with the usual durations
@@ -80,7 +80,7 @@ def doubt_other_expectations(job: Job, search: Callable[[Job], Searched]) -> Ite
     is_exempt = scenario.has_regression_limits or scenario.recorded or scenario.applications or scenario.case
     if (
         is_exempt
-        or _only_shows_losses(scenario)
+        or only_shows_losses(scenario)
         or not (_expects_states(scenario) and list_unmeasured(scenario.cluster))
     ):
         return
@@ -107,12 +107,6 @@ def _open_durations(job: Job) -> tuple[Job, Job]:
 def _expects_states(scenario: Scenario) -> bool:
     expect = scenario.expect
     return bool(expect.resources or expect.nodes or expect.events or expect.depends_on_delays)
-
-
-def _only_shows_losses(scenario: Scenario) -> bool:
-    """Such a scenario has chosen its times for that, and promises nothing."""
-    fates = [fate for each in scenario.expect.writes.values() for fate in each.fates]
-    return bool(fates) and not (any(fate.survives for fate in fates) or list_own_limits(scenario))
 
 
 def _with_objectives(scenario: Scenario) -> Scenario:

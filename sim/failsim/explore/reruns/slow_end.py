@@ -63,6 +63,12 @@ def list_own_limits(scenario: Scenario) -> list[Limit]:
     return limits
 
 
+def only_shows_losses(scenario: Scenario) -> bool:
+    """Whether it expects losses, but no edit to survive, and has no own limits. It then promises no safety."""
+    fates = [fate for each in scenario.expect.writes.values() for fate in each.fates]
+    return bool(fates) and not (any(fate.survives for fate in fates) or list_own_limits(scenario))
+
+
 def needs_slow_end(scenario: Scenario) -> bool:
     """Whether slow durations can cause a warning."""
     return bool(list_own_limits(scenario)) or expects_edits(scenario)
