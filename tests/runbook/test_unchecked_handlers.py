@@ -143,6 +143,29 @@ def test_an_earlier_call_that_never_runs_changes_no_verdict(text, passed, idle):
     assert check(f"{STRICT}; $undo = $false|function Back {{ {UNDO} }}|{idle}|{FLAG}|{text}").passed is passed
 
 
+GUARDED = f"function Back {{ if ($script:changed) {{ {UNDO} }} }}"
+
+
+@pytest.mark.parametrize("definition", [". $PSScriptRoot/lib.ps1", f"{GUARDED}|function Undo {{ Back }}"])
+@pytest.mark.parametrize(("report", "passed"), [("Write-Error x", None), ("$changed = $false", True)])
+def test_a_harmless_run_of_a_rollback_does_not_hide_its_other_call(tmp_path, definition, report, passed):
+    (tmp_path / "lib.ps1").write_text(GUARDED.replace("Back", "Undo"), encoding="utf-8")
+    handlers = f"{PROBE} catch {{ Undo; exit 1 }}|$changed = $true|{PROBE} catch {{ {report}; Undo }}"
+    text = f"{EDIT}; Start-Sleep 30|{STRICT}|{definition}|$changed = $false|{handlers}"
+    (tmp_path / "a.ps1").write_text(text.replace("|", "\n"), encoding="utf-8")
+    assert failsim.check_procedure(tmp_path / "a.ps1", cluster()).passed is passed
+
+
+@pytest.mark.parametrize("calls", ["Step $false|Step $true", "Step $true|Step $false"])
+def test_each_run_of_a_handler_can_stop_early(calls):
+    step = f"function Step($undo) {{ {PROBE} catch {{|if ($undo) {{ Write-Error x; {UNDO} }} }} }}"
+    assert check(f"{STRICT}|{step}|{calls}").passed is None
+
+
+def test_a_handler_inside_one_that_is_never_entered_prevents_a_pass():
+    assert check(f"try {{ {EDIT} -ea Continue }} catch {{ try {{ {START} }} catch {{ {UNDO} }} }}").passed is None
+
+
 @pytest.mark.parametrize("test", ["if (-not (Test-Connection B -Quiet))", "cluster.exe res App|if ($LASTEXITCODE)"])
 def test_a_check_can_fail_in_the_second_round(test):
     loop = f"$done = $false|foreach ($i in 1, 2) {{|{test} {{|if ($done) {{ BACK }}|exit 1 }}|$done = $true }}"

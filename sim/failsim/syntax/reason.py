@@ -10,6 +10,9 @@ from typing import Any
 
 from failsim.syntax.reason_wording import REMEDIES, WORDINGS
 
+CallPath = tuple[tuple[str, int], ...]
+"""The file and point of each call that leads to a command and did not run, the innermost first."""
+
 
 class Reason(str):
     """A reason, and what the user can do about it (`remedy`).
@@ -80,6 +83,11 @@ def get_argument(why: str, name: str) -> Any:
     if not isinstance(why, Reason):
         return None
     return why.arguments[name] if name in why.arguments else get_argument(why.arguments.get("cause", ""), name)
+
+
+def get_uses(why: str) -> Mapping[CallPath, str]:
+    """Return the reason for each call of a function that did not run. Any other reason has the empty path."""
+    return get_argument(why, "uses") or {(): why}
 
 
 def with_arguments(why: str, **arguments: object) -> Reason:

@@ -20,12 +20,12 @@ from failsim.history.questions import QuestionKind
 from failsim.judge.rule_ids import NOT_REACHED
 from failsim.judge.wording import join_with_and
 from failsim.scenario.model import Scenario
-from failsim.scripts.runbook.calls import Path, find_same_call, split_by_call
+from failsim.scripts.runbook.calls import find_same_call
 from failsim.scripts.runbook.case import SKIPPED, Cases, CheckedCase
 from failsim.scripts.runbook.search import NO_TIME_FOR_OWNERS, OUT_OF_TIME, Searched
 from failsim.scripts.runbook.unchecked import mark_unchecked
 from failsim.syntax import lazy_re as re
-from failsim.syntax.reason import HarmlessOffer, Reason, get_argument, get_kind
+from failsim.syntax.reason import CallPath, HarmlessOffer, Reason, get_argument, get_kind, get_uses
 from failsim.syntax.sequences import distinct
 
 
@@ -183,14 +183,17 @@ def _doubt_handler(write: Entry, cases: Cases) -> Entry | None:
     is_accepted = account.find_suppression(cases[0].scenario.suppressions, write.location, NOT_REACHED)
     if is_accepted or not account.may_write_registry(write):
         return None
-    doubts = (_doubt_call(replace(write, why=call.why), path, cases) for path, call in split_by_call(write).items())
+    doubts = (_doubt_call(replace(write, why=why), path, cases) for path, why in get_uses(write.why).items())
     return next(filter(None, doubts), None)
 
 
-def _doubt_call(write: Entry, path: Path, cases: Cases) -> Entry | None:
+def _doubt_call(write: Entry, path: CallPath, cases: Cases) -> Entry | None:
     doubt = None
-    # The handler's first run decides. With more forced failures, one of them may be what stops it.
+    ruled_out_with = None
+    # The handler's runs with the fewest forced failures decide. With more, one of them may be what stops it.
     for case in sorted(cases, key=lambda case: len(case.forced_failures)):
+        if ruled_out_with not in (None, len(case.forced_failures)):
+            break
         failed = {asked.location.statement for asked in case.questions if asked.name in case.forced_failures}
         for entry in find_same_call(case.idle_entries, write, path):
             stop = entry.code == account.STOPPED and get_argument(entry.why, "where")
@@ -204,8 +207,8 @@ def _doubt_call(write: Entry, path: Path, cases: Cases) -> Entry | None:
             elif is_entered or _gets_past_test(failed, write, stop, get_argument(entry.why, "passed_tests")):
                 if stop and (get_argument(entry.why, "unplanned") or case.run.monitor.rejected_statements - failed):
                     return write.to_unresolved(Reason.of("unchecked-handler.stops", cause=entry.why, where=stop))
-                return None  # the handler decides against the write
-    return doubt
+                ruled_out_with = len(case.forced_failures)  # the handler decides against the write
+    return doubt if ruled_out_with is None else None
 
 
 def _stops_in_new_scope(failed: set[Statement], entry: Entry, idle: Entry) -> bool:

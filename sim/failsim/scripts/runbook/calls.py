@@ -3,27 +3,20 @@
 from collections.abc import Iterable, Iterator
 
 from failsim.history.account import Entry
-from failsim.syntax.reason import get_argument
-
-Path = tuple[tuple[str, int], ...]
-"""The file and point of each call that leads to a command and did not run, the innermost first."""
+from failsim.syntax.reason import CallPath, get_argument, get_uses
 
 
-def split_by_call(entry: Entry) -> dict[Path, Entry]:
-    """Return the entry with the reason of each call."""
-    uses = get_argument(entry.why, "uses") or {}
-    calls = {path: Entry(entry.status, entry.location, entry.text, why, site=entry.site) for path, why in uses.items()}
-    return calls or {(): entry}
-
-
-def find_same_call(entries: Iterable[Entry], write: Entry, path: Path) -> Iterator[Entry]:
+def find_same_call(entries: Iterable[Entry], write: Entry, path: CallPath) -> Iterator[Entry]:
     """Yield what the entries of a case say about one call of a write. A case that gets closer has a shorter path."""
-    for entry in entries:
-        for other, call in split_by_call(entry).items() if entry.command == write.command else ():
-            if other[: len(path)] == path or (path[: len(other)] == other and _may_have_run(call, *path[len(other)])):
-                yield call
+    for entry in (each for each in entries if each.command == write.command):
+        uses = get_uses(entry.why)
+        for other in [path] if path in uses else uses:
+            is_compatible = other[: len(path)] == path[: len(other)]
+            if is_compatible and _have_run(path[len(other) :], uses[other]):
+                yield Entry(entry.status, entry.location, entry.text, uses[other]) if other else entry
 
 
-def _may_have_run(entry: Entry, file: str, point: int) -> bool:
-    own_file, _, ran = get_argument(entry.why, "scope") or (None, 0, 0)
-    return file != own_file or bool(ran >> point & 1)
+def _have_run(calls: CallPath, why: str) -> bool:
+    """Whether the case that gives this reason has made all of these calls."""
+    executed = get_argument(why, "executed") or {}
+    return all(executed.get(file, 0) >> point & 1 for file, point in calls)

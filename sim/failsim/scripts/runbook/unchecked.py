@@ -13,12 +13,11 @@ from failsim.history.account import UNCHECKED, Entry, Location, may_write_regist
 from failsim.registry import Win32
 from failsim.scenario.assumed_witness import asks_for_assumed_witness
 from failsim.scenario.model import Scenario
-from failsim.scripts.runbook.calls import split_by_call
 from failsim.scripts.runbook.case import Cases
 from failsim.scripts.runbook.input_tests import MissingParameter
 from failsim.syntax import lazy_re as re
 from failsim.syntax.graphs import find_all_reachable
-from failsim.syntax.reason import as_variant, get_argument, get_kind, with_arguments
+from failsim.syntax.reason import as_variant, get_argument, get_kind, get_uses, with_arguments
 from failsim.syntax.sequences import distinct, group_pairs
 
 _STOPS_OR_MOVES = re.compile_nocase(
@@ -95,9 +94,9 @@ def _list_hiding_parameters(entries: Iterable[Entry], scenario: Scenario) -> Ite
         forwarded = parameters.list_forwarded_parameters(script)
     for entry in entries:
         hiding: list[MissingParameter] = []
-        for call in split_by_call(entry).values():
-            if isinstance(where := get_argument(call.why, "where"), Location):
-                hiding += deciding.get((where.main_line, get_kind(call.why) == "jump"), ())
+        for why in get_uses(entry.why).values():
+            if isinstance(where := get_argument(why, "where"), Location):
+                hiding += deciding.get((where.main_line, get_kind(why) == "jump"), ())
                 hiding += forwarded if where.file else ()
         yield distinct(hiding)
 

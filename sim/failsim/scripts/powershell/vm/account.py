@@ -26,7 +26,7 @@ from failsim.scripts.powershell.runtime.coverage import SourceCoverage
 from failsim.scripts.powershell.runtime.state import PSState
 from failsim.scripts.powershell.runtime.values import PSValue
 from failsim.syntax.powershell import nodes as ast
-from failsim.syntax.reason import Reason, get_argument, with_arguments
+from failsim.syntax.reason import Reason, get_argument, get_uses, with_arguments
 from failsim.syntax.sequences import distinct
 
 _NO_EVIDENCE = Finding(Status.UNRESOLVED, SourceCoverage.NO_EVIDENCE)
@@ -51,6 +51,7 @@ class _ReportBuilder:
     def __init__(self, shell: PSState) -> None:
         self.shell = shell
         self.all = list(shell.evidence.values())
+        self.executed = {evidence.source.file: evidence.executed for evidence in self.all}
         self.changing = side_effects.find_changing_sites(
             shell, [evidence.source for evidence in self.all], self._get_constant
         )
@@ -105,7 +106,8 @@ class _ReportBuilder:
         if finding := evidence.find(number):
             idle_block = _find_idle_block(evidence, number) if finding.status is Status.NOT_REACHED else None
             if idle_block is None:
-                return replace(finding, why=_mark_handler(evidence, number, finding.why))
+                why = _mark_handler(evidence, number, finding.why)
+                return replace(finding, why=with_arguments(why, executed=self.executed))
             return self._explain_body(evidence, idle_block, seen)
         if evidence.covered >> number & 1:
             return None
@@ -168,11 +170,7 @@ def _merge_uses(findings: dict[tuple[str, int], Finding | None]) -> Finding | No
     unresolved = [each for each in found.values() if each.status is Status.UNRESOLVED]
     if len(found) < len(findings) and not unresolved:
         return None
-    uses = {
-        (call, *path): why
-        for call, each in found.items()
-        for path, why in (get_argument(each.why, "uses") or {(): each.why}).items()
-    }
+    uses = {(call, *path): why for call, each in found.items() for path, why in get_uses(each.why).items()}
     first = (*unresolved, *found.values())[0]
     return replace(first, why=with_arguments(first.why, uses=uses))
 
@@ -197,9 +195,10 @@ def _mark_handler(evidence: SourceCoverage, number: int, why: str) -> Reason:
         if (sites := inventory.within(handler)) >> number & 1:
             if sites & evidence.executed:
                 return with_arguments(why, entered=True, scope=(file, sites, evidence.executed))
-            ran = (inventory.points[each] for each in site_numbers(inventory.within(body) & evidence.executed))
+            ran = [inventory.points[each] for each in site_numbers(inventory.within(body) & evidence.executed)]
             names = (side_effects.get_called_name(each.node) for each in ran if each.kind == COMMAND)
-            return with_arguments(why, guards=not all(name.startswith(_SETTLED) for name in names))
+            if ran:  # otherwise, what surrounds the whole `try` has skipped it
+                return with_arguments(why, guards=not all(name.startswith(_SETTLED) for name in names))
     if get_argument(why, "unplanned"):
         stop = get_argument(why, "where").statement
         why = with_arguments(why, passed_tests=_list_passed_tests(evidence, number, stop))
