@@ -154,10 +154,12 @@ def test_run_and_blame_give_the_simplest_fix(draft: Draft, fix: str) -> None:
     assert (lost.advised.fix, cure.simplest) == (fix, fix)
 
 
-@pytest.mark.parametrize("name", ["heard-by-nobody", "minority-gives-way"])
-def test_an_edit_on_an_owner_that_is_cut_off_waits_for_another_node(name: str) -> None:
-    (lost,) = (write for write in run_once(ROOT / "scenarios" / f"{name}.yaml").writes if not write.survives)
-    assert lost.advised.fix == f"wait until Spooler is online on another node, and make the change there{KEPT}"
+@pytest.mark.parametrize("node", "AC")
+def test_an_edit_waits_until_the_role_has_left_an_owner_that_is_cut_off(node: str) -> None:
+    split = fault("partition", between=[["A"], ["B", "C"]], at="30s", for_="2min")
+    draft = nodes(*"ABC", release="2012 R2").checkpoint("Role", "App", APP, Port=80)
+    (lost,) = draft.steps(split, do(EDIT, on=node, at="32s")).run().writes
+    assert lost.advised.fix.startswith("wait until App is online on a node other than A, and make the change there")
 
 
 def test_a_repair_is_not_moved_ahead_of_the_failure_that_it_repairs() -> None:

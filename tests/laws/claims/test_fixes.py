@@ -26,7 +26,7 @@ BEFORE = re.compile(
     r"before (.+?)(?: \(step (\d+)\))?, (?:while|and on (\w+),)"
 )
 ON_OWNER = re.compile(r"make the change on (\w+), which owns")
-WAIT = re.compile(r"wait until (\w+) is online on (?:(\w+)|the owner node|another node),")
+WAIT = re.compile(r"wait until (\w+) is online on (?:(\w+)|the owner node|a node other than \w+),")
 AWAIT_SAVE = re.compile(r"wait until the cluster has saved the change, which takes ([\d.]+) s")
 
 

@@ -157,8 +157,9 @@ def _propose_waits(case: LossCase, resource: str) -> _Candidates:
     passed = (each.step for each in control.commands.values() if position < each.id < start.id)
     *_, last_step = case.index, *(step - 1 for step in passed if 0 < step <= len(case.scenario.steps))
     hosts = {host: host.name for host in _list_hosts(control, resource, start.id)}
-    if start.node != case.write.node:  # a wait for any owner ends at once while the failing node is still one
-        hosts.setdefault(_Host(control.resources[resource].group, start.node), "another node")
+    owner = control.host_at(resource, position)
+    if start.node != owner:  # a wait for any owner ends at once while the failing node is still one
+        hosts.setdefault(_Host(control.resources[resource].group, start.node), f"a node other than {owner}")
     for host, name in hosts.items():
         expect = Expect(resources={resource: ExpectedResource(ONLINE, host.node)})
         # The wait begins at the time of this loss, not at any time of the edit's range.
