@@ -129,20 +129,18 @@ def _run(document: dict, seed: int | None) -> failsim.Run:
     return run_once(failsim.loads(json.dumps(document)), seed=seed)
 
 
-def _fails(document: dict, seed: int | None) -> bool:
-    return _run(document, seed).held_to(Standard.FINDINGS).passed is False
-
-
 def _list_fates(run: failsim.Run) -> set[tuple]:
     return {(write.label, write.fate) for write in run.writes}
 
 
 def _answer(document: dict, seed: int | None) -> object:
-    run = _run(document, seed)
+    """An unexpected loss, outage or refused step fails too. Doubts are left out, because the law is about them."""
+    run = _run(document, seed).held_to(Standard.FINDINGS)
+    passes = False if run.failure_records else run.meets_expectations
     if "expect" in document:
-        return run.passed
+        return passes
     has_quorum = all(loss.end is not None for loss in run.availability.quorum_losses)
-    return run.passed, _list_fates(run), run.availability.roles["Role"].online, has_quorum
+    return passes, _list_fates(run), run.availability.roles["Role"].online, has_quorum
 
 
 def check_seed(seed: int, tmp_path: Path) -> Counter[str]:
@@ -165,11 +163,5 @@ def check_seed(seed: int, tmp_path: Path) -> Counter[str]:
     shown |= {key for key, _ in alternatives if re.search(rf"Add the real value [^.]*as in: [^.]*\b{key}: ", text)}
     if _answer(_state_slow_times(document), timing) != answer:
         assert re.search("'resource_offline' under|depends on unmeasured times|Measure the real times", text), text
-    # A setting that loses an edit is named even if the expectations alone give the same answer.
-    fates = _list_fates(_run(document, timing))
-    shown -= {key for key, other in alternatives if _list_fates(_run(other, timing)) != fates} - deciding
-    # A setting that decides only a limit need not be named if both runs fail anyway, as for a loss.
-    if _fails(document, timing):
-        deciding -= {key for key, other in alternatives if _fails(other, timing)} - shown
     assert shown == deciding, f"{sorted(deciding)} decide, but {sorted(shown)} are shown: {json.dumps(document)}"
     return Counter([*sorted(deciding), *(["scenarios with a deciding assumption"] if deciding else [])])
