@@ -162,6 +162,17 @@ def test_each_run_of_a_handler_can_stop_early(calls):
     assert check(f"{STRICT}|{step}|{calls}").passed is None
 
 
+@pytest.mark.parametrize(("report", "passed"), [("Write-Error x", None), ("Write-Warning x", True)])
+def test_the_last_round_of_a_retry_can_stop_early(report, passed):
+    attempt = f"try {{ Invoke-WebRequest http://app; break }} catch {{|if ($i -eq 2) {{|{report}|{UNDO} }} }}"
+    assert check(f"{STRICT}|foreach ($i in 1, 2) {{|{attempt} }}").passed is passed
+
+
+@pytest.mark.parametrize("handler", [f"if (-not $undo) {{ throw }}|{UNDO}", f"{START}|if ($undo) {{ {UNDO} }}"])
+def test_a_failed_start_does_not_make_a_rollback_that_is_switched_off_a_doubt(handler):
+    assert check(f"{STRICT}; $undo = $false|try {{|{STOP}|{START} }} catch {{|{handler} }}").passed is True
+
+
 def test_a_handler_inside_one_that_is_never_entered_prevents_a_pass():
     assert check(f"try {{ {EDIT} -ea Continue }} catch {{ try {{ {START} }} catch {{ {UNDO} }} }}").passed is None
 

@@ -2,9 +2,6 @@
 
 A run's *account* has an `Entry` for each command that failsim could not resolve or did not reach, and for each
 assumption. This module merges the accounts of the cases: a command that one case skips is no gap if another runs it.
-
-An error handler's write that no case reaches prevents a pass if another error stops the handler first. So does one in a
-`catch` or `trap` that is never entered, unless it guards only queries and messages.
 """
 
 from collections import Counter
@@ -17,15 +14,14 @@ from failsim.explore.runs.nothing_checked import find_nothing_checked
 from failsim.history import account
 from failsim.history.account import Entries, Entry, Location, Statement, Status
 from failsim.history.questions import QuestionKind
-from failsim.judge.rule_ids import NOT_REACHED
 from failsim.judge.wording import join_with_and
 from failsim.scenario.model import Scenario
-from failsim.scripts.runbook.calls import find_same_call
 from failsim.scripts.runbook.case import SKIPPED, Cases, CheckedCase
+from failsim.scripts.runbook.handlers import doubt_handler
 from failsim.scripts.runbook.search import NO_TIME_FOR_OWNERS, OUT_OF_TIME, Searched
 from failsim.scripts.runbook.unchecked import mark_unchecked
 from failsim.syntax import lazy_re as re
-from failsim.syntax.reason import CallPath, HarmlessOffer, Reason, get_argument, get_kind, get_uses
+from failsim.syntax.reason import HarmlessOffer, get_argument, get_kind
 from failsim.syntax.sequences import distinct
 
 
@@ -48,7 +44,7 @@ def merge_accounts(searched: Searched, main: CheckedCase, *, fails: bool, may_st
         if reason := find_nothing_checked(scenario, progress, not_reached, partial(_suggest_input, scenario)):
             unresolved.append(reason)
         else:
-            unchecked = {entry: doubt for entry in not_reached if (doubt := _doubt_handler(entry, searched.tried))}
+            unchecked = {entry: doubt for entry in not_reached if (doubt := doubt_handler(entry, searched.tried))}
             unresolved += (*unchecked.values(), *_doubt_called_handlers(cases))
             not_reached = [entry for entry in not_reached if entry not in unchecked]
 
@@ -175,55 +171,6 @@ def _runs_in_catch(case: CheckedCase, entry: Entry) -> bool:
     return is_entered and all(other.command != entry.command for other in case.idle_entries)
 
 
-_ERROR_ACTION_STOP = re.compile(r"(?i)(?:ErrorAction\w*|-EA)\W+Stop\b")
-
-
-def _doubt_handler(write: Entry, cases: Cases) -> Entry | None:
-    """Make a write that no case reaches unresolved if it is in an error handler, and no known value rules it out."""
-    is_accepted = account.find_suppression(cases[0].scenario.suppressions, write.location, NOT_REACHED)
-    if is_accepted or not account.may_write_registry(write):
-        return None
-    doubts = (_doubt_call(replace(write, why=why), path, cases) for path, why in get_uses(write.why).items())
-    return next(filter(None, doubts), None)
-
-
-def _doubt_call(write: Entry, path: CallPath, cases: Cases) -> Entry | None:
-    doubt = None
-    ruled_out_with = None
-    # The handler's runs with the fewest forced failures decide. With more, one of them may be what stops it.
-    for case in sorted(cases, key=lambda case: len(case.forced_failures)):
-        if ruled_out_with not in (None, len(case.forced_failures)):
-            break
-        failed = {asked.location.statement for asked in case.questions if asked.name in case.forced_failures}
-        for entry in find_same_call(case.idle_entries, write, path):
-            stop = entry.code == account.STOPPED and get_argument(entry.why, "where")
-            is_entered = get_argument(entry.why, "entered") and not get_argument(write.why, "entered")
-            is_entered = is_entered or (len(case.forced_failures) == 1 and _stops_in_new_scope(failed, entry, write))
-            if get_argument(entry.why, "guards"):
-                has_stop = any(_ERROR_ACTION_STOP.search(script.code) for script in case.scenario.scripts)
-                doubt = write.to_unresolved(
-                    Reason.of("unchecked-handler.has-stop" if has_stop else account.UNCHECKED_HANDLER)
-                )
-            elif is_entered or _gets_past_test(failed, write, stop, get_argument(entry.why, "passed_tests")):
-                if stop and (get_argument(entry.why, "unplanned") or case.run.monitor.rejected_statements - failed):
-                    return write.to_unresolved(Reason.of("unchecked-handler.stops", cause=entry.why, where=stop))
-                ruled_out_with = len(case.forced_failures)  # the handler decides against the write
-    return doubt if ruled_out_with is None else None
-
-
-def _stops_in_new_scope(failed: set[Statement], entry: Entry, idle: Entry) -> bool:
-    """Whether a failure enters a handler or function that does not usually run, and another error then ends it."""
-    own = get_argument(entry.why, "scope")
-    usual = get_argument(idle.why, "scope")
-    if not (own and usual and get_argument(entry.why, "unplanned")):
-        return False
-    (file, sites, ran) = own
-    (usual_file, _, usually_ran) = usual
-    is_new = file == usual_file and sites & ran and not sites & usually_ran
-    stop = replace(get_argument(entry.why, "where").statement, script=entry.location.script)
-    return bool(is_new) and stop not in failed
-
-
 def _doubt_called_handlers(cases: Cases) -> Iterator[Entry]:
     """Yield each write of a called file that an error always skips. A case that omits the call lists only that."""
 
@@ -237,33 +184,6 @@ def _doubt_called_handlers(cases: Cases) -> Iterator[Entry]:
     for write in filter(account.may_write_registry, _first_for_each_command(stopped)):
         if write.location.file and write.command not in unreached and all(skips(case, write) for case in cases):
             yield write
-
-
-def _gets_past_test(failed: set[Statement], idle: Entry, stop: object, passed: set[tuple[bool, int]] | None) -> bool:
-    """Whether a failure takes the script past the test that usually skips a write, so that its branch is a handler.
-
-    In `if ($apply) { Set-X; exit }`, a failure of `Set-X` that stops the script has not passed the `exit`.
-    """
-    write = idle.location
-    test = get_argument(idle.why, "where")
-    if not (failed and isinstance(test, Location) and isinstance(stop, Location)):
-        return False
-
-    def place(at: Location) -> tuple[int, int]:
-        """The line and site in the write's file. What is in a called file counts at its call."""
-        return (at.line, at.site) if at.file == write.file else (at.main_line, 0)
-
-    # A failure in another script, or in the caller of the write's file, comes before all of that file.
-    own = (each.location for each in failed if each.script in (0, write.script))
-    failures = [place(at) for at in own if write.file in ("", at.file)]
-    stops_itself = place(stop) in failures and place(stop) != place(write)
-    if passed is not None:
-        # The order of lines misleads if there are functions, or if the script stops in the branch above an `else`.
-        if (get_kind(idle.why) == "jump", test.line) in passed:
-            return not stops_itself
-        if get_argument(idle.why, "outcome") == "true":
-            return False
-    return not stops_itself and max(failures, default=(0, 0)) <= place(test) <= place(stop) <= place(write)
 
 
 def _is_repeated(scenario: Scenario) -> bool:

@@ -164,7 +164,7 @@ class _ReportBuilder:
 def _merge_uses(findings: dict[tuple[str, int], Finding | None]) -> Finding | None:
     """One unresolved use makes a body unresolved. It is "not reached" only if every use is.
 
-    The argument `uses` keeps the reason of each, for `failsim.scripts.runbook.calls`.
+    The argument `uses` keeps the reason of each, for `failsim.scripts.runbook.handlers`.
     """
     found = {call: each for call, each in findings.items() if each}
     unresolved = [each for each in found.values() if each.status is Status.UNRESOLVED]
@@ -183,6 +183,9 @@ def _mark_handler(evidence: SourceCoverage, number: int, why: str) -> Reason:
     """
     inventory = evidence.inventory
     file = evidence.source.file
+    if get_argument(why, "unplanned"):
+        stop = get_argument(why, "where").statement
+        why = with_arguments(why, passed_tests=_list_passed_tests(evidence, number, stop))
     for point in reversed(inventory.points[:number]):  # the innermost handler first
         match point.node:
             case ast.Try(body=body):
@@ -199,9 +202,6 @@ def _mark_handler(evidence: SourceCoverage, number: int, why: str) -> Reason:
             names = (side_effects.get_called_name(each.node) for each in ran if each.kind == COMMAND)
             if ran:  # otherwise, what surrounds the whole `try` has skipped it
                 return with_arguments(why, guards=not all(name.startswith(_SETTLED) for name in names))
-    if get_argument(why, "unplanned"):
-        stop = get_argument(why, "where").statement
-        why = with_arguments(why, passed_tests=_list_passed_tests(evidence, number, stop))
     owner = inventory.points[number].owner
     scope = file, 1 << (owner or 0), evidence.executed
     return with_arguments(why, entered=owner and evidence.executed >> owner & 1, scope=scope)
