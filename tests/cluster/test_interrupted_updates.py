@@ -35,6 +35,20 @@ def test_the_sender_gets_the_error_if_the_locker_fails(kind, error):
     assert (errors(result), fates(result), times(result, events.Write)) == ([error], ["rejected"], [11])
 
 
+REMOVE, DELETE = r"cluster res App /removecheck:SOFTWARE\App", "cluster res App /delete"
+
+
+@pytest.mark.parametrize("release", [2003, 2022])
+@pytest.mark.parametrize(
+    ("first", "second"), [(REMOVE, REMOVE), (DELETE, REMOVE), (DELETE, "cluster res App /addcheck:SOFTWARE")]
+)
+def test_a_change_of_checkpoints_fails_if_the_update_before_it_removes_its_target(release, first, second):
+    result = run(do(first, at="10s"), do(second, at="10.5s"), app={"state": "Offline"}, release=release, timing=SLOW)
+    assert [error is None for error in errors(result)] == [True, False]
+    assert (len(select(result, events.CheckpointRemoved)), select(result, events.CheckpointAdded)) == (1, [])
+    assert result.outages["H"] == ()
+
+
 def test_updates_take_turns():
     result = run(do(SET, at="10s", on="C"), do("cluster res Web /priv Color=blue", at="10.5s", on="B"), timing=SLOW)
     assert (times(result, events.Write), fates(result)) == ([13, 16], ["superseded", "kept"])

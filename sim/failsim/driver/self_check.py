@@ -29,6 +29,8 @@ def check_ledger(world: World) -> None:
     if world.database.underway is None:
         _check_databases(world)
     for (resource, key), image in world.ledger.newest.items():
+        if resource not in world.plan.resources:
+            continue  # it was deleted before its new checkpoint was listed
         for checkpoint in world.list_checkpoints(resource):
             stored = world.disk.newest(checkpoint) if checkpoint.key == key else None
             assert stored is None or stored == image.tree, (

@@ -75,6 +75,8 @@ def _ask(world: World, running: RunningOperation, effect: global_update.Ask) -> 
         return world.park(running, effect)
     if not cluster.answers(effect.sender) or (cluster.counts_votes and not in_majority(cluster, effect.sender)):
         return Win32.CLUSTER_NODE_UNREACHABLE
+    if error := _check_listing(world, databases.purposes.get(effect.ticket)):
+        return error
     if not cluster.is_up(databases.locker):
         databases.locker = min(cluster.active(), key=world.plan.nodes_by_id.index)
     locker = databases.locker
@@ -86,6 +88,18 @@ def _ask(world: World, running: RunningOperation, effect: global_update.Ask) -> 
     update = LogRecord(databases.copies[locker].sequence + 1, effect.entries)
     databases.underway = ActiveUpdate(effect.ticket, effect.sender, update)
     return (locker, *(node for node in cluster.members() if node != locker))
+
+
+def _check_listing(world: World, purpose: UpdatePurpose | None) -> Win32 | None:
+    """Refuse a change of a checkpoint list if an earlier update has meanwhile removed its resource or its entry."""
+    if purpose is None or purpose.listing is None:
+        return None
+    checkpoint = purpose.listing.checkpoint
+    if checkpoint.resource not in world.plan.resources:
+        return Win32.RESOURCE_NOT_FOUND
+    if isinstance(purpose.listing, engine.LeaveList) and checkpoint not in world.list_checkpoints(checkpoint.resource):
+        return Win32.FILE_NOT_FOUND  # fact 17
+    return None
 
 
 def _write_ahead(world: World, _: RunningOperation, effect: global_update.WriteAhead) -> Win32 | None:
