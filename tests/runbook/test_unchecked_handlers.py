@@ -143,6 +143,17 @@ def test_an_earlier_call_that_never_runs_changes_no_verdict(text, passed, idle):
     assert check(f"{STRICT}; $undo = $false|function Back {{ {UNDO} }}|{idle}|{FLAG}|{text}").passed is passed
 
 
+@pytest.mark.parametrize(
+    ("text", "passed"),
+    [
+        (EARLY_ERRORS["call in Main"].replace("REPORT", "Write-Error x"), None),
+        (f"function Undo {{ if ($undo) {{|{UNDO} }} }}|{PROBE} catch {{ Undo }}", True),
+    ],
+)
+def test_code_from_a_string_changes_no_verdict_on_a_rollback(text, passed):
+    assert check(f"{STRICT}; $undo = $false|Invoke-Expression '$x = 1'|{text}").passed is passed
+
+
 GUARDED = f"function Back {{ if ($script:changed) {{ {UNDO} }} }}"
 
 

@@ -10,8 +10,8 @@ from typing import Any
 
 from failsim.syntax.reason_wording import REMEDIES, WORDINGS
 
-CallPath = tuple[tuple[str, int], ...]
-"""The file and point of each call that leads to a command and did not run, the innermost first."""
+CallPath = tuple[tuple[int, int], ...]
+"""The source's identity and the point of each call that leads to a command and did not run, the innermost first."""
 
 
 class Reason(str):

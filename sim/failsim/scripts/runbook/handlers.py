@@ -80,7 +80,7 @@ def _find_same_call(entries: Iterable[Entry], write: Entry, path: CallPath) -> I
 def _have_run(calls: CallPath, why: str) -> bool:
     """Whether the case that gives this reason has made all of these calls."""
     executed = get_argument(why, "executed") or {}
-    return all(executed.get(file, 0) >> point & 1 for file, point in calls)
+    return all(executed.get(source, 0) >> point & 1 for source, point in calls)
 
 
 def _enters_handler(skip: _Skip, write: Entry) -> bool:

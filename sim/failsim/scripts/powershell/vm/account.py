@@ -51,7 +51,7 @@ class _ReportBuilder:
     def __init__(self, shell: PSState) -> None:
         self.shell = shell
         self.all = list(shell.evidence.values())
-        self.executed = {evidence.source.file: evidence.executed for evidence in self.all}
+        self.executed = {evidence.source.identity: evidence.executed for evidence in self.all}
         self.changing = side_effects.find_changing_sites(
             shell, [evidence.source for evidence in self.all], self._get_constant
         )
@@ -135,7 +135,7 @@ class _ReportBuilder:
             return Finding(Status.UNRESOLVED, f"call chains of more than {_MAX_CALL_DEPTH} functions are not analyzed")
 
         findings = {
-            (caller.source.file, use): self._explain_use(caller, use, seen | {point.name})
+            (caller.source.identity, use): self._explain_use(caller, use, seen | {point.name})
             for caller in self.all
             for use in site_numbers(caller.inventory.uses.get(point.name, 0))
         }
@@ -161,7 +161,7 @@ class _ReportBuilder:
         return Finding(Status.NOT_REACHED, Reason.of("never-called", name=evidence.source.functions.get(name, name)))
 
 
-def _merge_uses(findings: dict[tuple[str, int], Finding | None]) -> Finding | None:
+def _merge_uses(findings: dict[tuple[int, int], Finding | None]) -> Finding | None:
     """One unresolved use makes a body unresolved. It is "not reached" only if every use is.
 
     The argument `uses` keeps the reason of each, for `failsim.scripts.runbook.handlers`.
