@@ -4,7 +4,6 @@ import argparse
 
 from tests.bulk import known_failures
 from tests.bulk.searches import SEARCHES
-from tests.support.input_errors import tolerate_unclear_input
 
 parser = argparse.ArgumentParser(prog="python -m tests.bulk", description=__doc__)
 parser.add_argument("search", choices=SEARCHES, metavar="SEARCH", help="see .ci/run search --help")
@@ -16,7 +15,6 @@ search = SEARCHES[given.search]
 
 if given.store is not None and not known_failures.is_documented(given.store):
     parser.error(f"{given.store!r} is no heading; document the limit, as in reports/evidence/limits.md#storage")
-tolerate_unclear_input().start()
 if not (given.shrink or given.store):
     tally = search.check(given.seed)
     print("No bug found.", *(f"{count:8,} {name}" for name, count in tally.items()), sep="\n")

@@ -34,12 +34,15 @@ class Search:
         """
         import pytest
 
+        from tests.support.input_errors import tolerate_unclear_input
+
         function = self.load()
         parameters = inspect.signature(function).parameters
         with TemporaryDirectory(prefix="failsim-") as folder, pytest.MonkeyPatch.context() as monkeypatch:
             fixtures = {"tmp_path": Path(folder), "monkeypatch": monkeypatch}
             wanted = {name: fixture for name, fixture in fixtures.items() if name in parameters}
-            return +Counter(function(seed=seed, **wanted, **self.options))
+            with tolerate_unclear_input():
+                return +Counter(function(seed=seed, **wanted, **self.options))
 
 
 REALISTIC = "tests.laws.realistic.laws:check_seed"

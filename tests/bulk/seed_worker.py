@@ -10,7 +10,6 @@ import pytest
 
 from tests.bulk.journal import Journal
 from tests.bulk.searches import Search
-from tests.support.input_errors import tolerate_unclear_input
 
 
 def try_seeds(search: Search, seeds: range, seconds: float, journal: Journal) -> None:
@@ -32,5 +31,4 @@ def try_seeds(search: Search, seeds: range, seconds: float, journal: Journal) ->
 
 if __name__ == "__main__":
     target, options, first, stop, seconds, path = json.loads(sys.argv[1])
-    with tolerate_unclear_input():
-        try_seeds(Search("", target, **options), range(first, stop), seconds, Journal(Path(path)))
+    try_seeds(Search("", target, **options), range(first, stop), seconds, Journal(Path(path)))

@@ -12,14 +12,12 @@ import pytest
 from failsim.explore.runs.executors import cpu_count
 from tests.bulk.searches import SEARCHES, Search
 from tests.figures.results import Table
-from tests.support.input_errors import tolerate_unclear_input
 
 
 def try_seed(search: Search, seed: int) -> tuple[Counter[str], str | None]:
     """Return the tally and the failure, if any. Its details may contain local paths, so they are only printed."""
     try:
-        with tolerate_unclear_input():
-            return search.check(seed), None
+        return search.check(seed), None
     except (Exception, pytest.fail.Exception, pytest.skip.Exception) as error:
         print(f"seed {seed}: {traceback.format_exc()}", file=sys.stderr, flush=True)
         return Counter(), f"seed {seed} ({type(error).__name__})"

@@ -77,15 +77,12 @@ PARTS = ("cluster", "driver outside script execution", "script execution")
 
 def run_samples(samples: dict[str, int], first_seed: int) -> list[str]:
     """Run the searches, and return the seeds that fail."""
-    from tests.support.input_errors import tolerate_unclear_input  # this imports failsim, which must be measured
-
     failures = []
     for name, count in samples.items():
         started = time.process_time()
         for seed in range(first_seed, first_seed + count):
             try:
-                with tolerate_unclear_input():
-                    SEARCHES[name].check(seed)
+                SEARCHES[name].check(seed)
             except Exception as error:
                 failures.append(f"{name} {seed} ({type(error).__name__})")
                 print(f"{name} {seed}: {traceback.format_exception_only(error)[0][:200].strip()}", file=sys.stderr)
